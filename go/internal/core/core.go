@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(326624)
+	m.___stack_pointer = i32(326880)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -252,7 +252,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -262,9 +262,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(61348)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(61604)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -274,8 +274,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(61348)))
-				t13 := int32(load32(mem, uint64(uint32(i32(61328)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(61604)))
+				t13 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -374,7 +374,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -397,13 +397,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -591,7 +591,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -636,7 +636,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -909,17 +909,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(36403), v9)
+									t30 := m._strncasecmp(t29, i32(36583), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(36010), v9)
+									t31 := m._strncasecmp(v7, i32(36190), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(36401), v9)
+									t32 := m._strncasecmp(v7, i32(36581), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -974,7 +974,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -987,7 +987,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(18688), v1)
+										_ = m._snprintf(v2, i32(128), i32(18780), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1020,10 +1020,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(40321), i32(39240), i32(436), i32(13957))
+												m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1057,7 +1057,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(42281), i32(39240), i32(629), i32(16097))
+													m.___assert_fail(i32(42502), i32(39461), i32(629), i32(16189))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1080,7 +1080,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(42002), i32(39240), i32(484), i32(31683))
+														m.___assert_fail(i32(42223), i32(39461), i32(484), i32(31855))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1195,13 +1195,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(9910))
+											m.___redisSetError(v0, i32(5), i32(9990))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1230,10 +1230,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(36403))
+											t107 := m._strcasecmp(v12, i32(36583))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(36401))
+												t109 := m._strcasecmp(v12, i32(36581))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1333,7 +1333,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1350,7 +1350,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(41576), i32(39240), i32(506), i32(31683))
+												m.___assert_fail(i32(41797), i32(39461), i32(506), i32(31855))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1369,7 +1369,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(40389), i32(39240), i32(517), i32(31683))
+											m.___assert_fail(i32(40610), i32(39461), i32(517), i32(31855))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1418,10 +1418,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1507,7 +1507,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1649,10 +1649,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(40321), i32(39240), i32(436), i32(13957))
+				m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1733,10 +1733,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(40321), i32(39240), i32(436), i32(13957))
+					m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1844,7 +1844,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(48646), i32(39240), i32(727), i32(38759))
+			m.___assert_fail(i32(48826), i32(39461), i32(727), i32(38980))
 			panic("unreachable")
 		}
 		{
@@ -2079,10 +2079,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(40321), i32(39240), i32(436), i32(13957))
+			m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2162,10 +2162,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(40321), i32(39240), i32(436), i32(13957))
+					m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2352,7 +2352,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(48646), i32(39240), i32(762), i32(32737))
+			m.___assert_fail(i32(48826), i32(39461), i32(762), i32(32917))
 			panic("unreachable")
 		}
 		{
@@ -2455,7 +2455,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2550,7 +2550,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(61328)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(61584)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2618,12 +2618,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2633,10 +2633,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(40587), i32(39042), i32(695), i32(18734))
+				m.___assert_fail(i32(40808), i32(39263), i32(695), i32(18826))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2685,27 +2685,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2740,7 +2740,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2752,7 +2752,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2763,11 +2763,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(61400)))
+		store32(mem, uint32(v2), uint32(i32(61656)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(61372))
+		t4 := m._redisReaderCreateWithFunctions(i32(61628))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2913,9 +2913,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3141,9 +3141,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3368,9 +3368,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3381,7 +3381,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3402,7 +3402,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3421,7 +3421,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3461,10 +3461,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(40722), i32(39042), i32(137), i32(14051))
+	m.___assert_fail(i32(40943), i32(39263), i32(137), i32(14143))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(41844), i32(39042), i32(164), i32(14051))
+	m.___assert_fail(i32(42065), i32(39263), i32(164), i32(14143))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3474,7 +3474,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3486,7 +3486,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3531,14 +3531,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(41844), i32(39042), i32(196), i32(13980))
+	m.___assert_fail(i32(42065), i32(39263), i32(196), i32(14072))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3569,7 +3569,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(41844), i32(39042), i32(216), i32(13998))
+	m.___assert_fail(i32(42065), i32(39263), i32(216), i32(14090))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3580,7 +3580,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3589,7 +3589,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3632,14 +3632,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(41844), i32(39042), i32(253), i32(14070))
+	m.___assert_fail(i32(42065), i32(39263), i32(253), i32(14162))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3669,14 +3669,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(41844), i32(39042), i32(271), i32(14035))
+	m.___assert_fail(i32(42065), i32(39263), i32(271), i32(14127))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3712,14 +3712,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(41844), i32(39042), i32(291), i32(14018))
+	m.___assert_fail(i32(42065), i32(39263), i32(291), i32(14110))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3735,7 +3735,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3811,7 +3811,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3825,7 +3825,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3849,7 +3849,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3894,7 +3894,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3908,7 +3908,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3932,7 +3932,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4077,9 +4077,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4117,9 +4117,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4213,7 +4213,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(41648), i32(39225), i32(649), i32(30982))
+											m.___assert_fail(i32(41869), i32(39446), i32(649), i32(31154))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4280,37 +4280,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(51604), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(51839), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+51438])
+													t17 := int32(mem[uint64(uint32(i32(0)))+51673])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+51434))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+51669))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+51433])
+													t19 := int32(mem[uint64(uint32(i32(0)))+51668])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+51429))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+51664))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+51265])
+													t21 := int32(mem[uint64(uint32(i32(0)))+51500])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+51261))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+51496))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+51624])
+													t23 := int32(mem[uint64(uint32(i32(0)))+51859])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+51620))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+51855))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+51619])
+													t25 := int32(mem[uint64(uint32(i32(0)))+51854])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+51615))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+51850))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4319,16 +4319,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(51610), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(51845), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(51252), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(51487), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(32563), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(32743), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4461,11 +4461,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+32329))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+32509))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+32337))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+32517))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+32345])
+												t227 := int32(mem[uint64(uint32(i32(0)))+32525])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4517,9 +4517,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+32392))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+32572))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+32397))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+32577))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4532,10 +4532,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(32269))
+															t210 := m._strcasecmp(v2+i32(64), i32(32449))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(30762))
+																t212 := m._strcasecmp(v2+i32(64), i32(30934))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4546,10 +4546,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(32268))
+															t211 := m._strcasecmp(v2+i32(64), i32(32448))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(30761))
+																t213 := m._strcasecmp(v2+i32(64), i32(30933))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4578,7 +4578,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(32430))
+														m.___redisReaderSetError(v0, i32(4), i32(32610))
 														mem = m.memory
 														goto l4
 													}
@@ -4629,13 +4629,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+35696))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+35876))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+35704))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+35884))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+35712))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+35892))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+35720])
+												t209 := int32(mem[uint64(uint32(i32(0)))+35900])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4645,7 +4645,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(42076), v5, i32(5))
+													t181 := m._memchr(i32(42297), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4702,9 +4702,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+32377))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+32557))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+32383))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+32563))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4762,9 +4762,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+32360))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+32540))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+32368))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+32548))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4931,7 +4931,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(48088)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(48268)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -4984,9 +4984,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5034,7 +5034,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(14476), i32(39225), i32(259), i32(31634))
+																m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5087,13 +5087,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+35778))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+35958))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+35786))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+35966))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+35794))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+35974))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+35801))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+35981))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5127,11 +5127,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+31760))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+31932))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+31768))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+31940))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+31774))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+31946))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5164,7 +5164,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(61328)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5178,7 +5178,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(61328)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5272,9 +5272,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5322,11 +5322,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+31738))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+31910))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+31746))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+31918))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+31751))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+31923))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5380,13 +5380,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+35747))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+35927))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+35755))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+35935))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+35763))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+35943))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+35769))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+35949))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5487,7 +5487,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(41716), i32(39225), i32(254), i32(31634))
+						m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5531,11 +5531,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+32406))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+32586))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+32414))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+32594))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+32421))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+32601))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5593,9 +5593,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+9910))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+9990))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+9915))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+9995))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5652,7 +5652,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(14476), i32(39225), i32(259), i32(31634))
+					m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5757,7 +5757,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(41716), i32(39225), i32(254), i32(31634))
+	m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5933,7 +5933,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(14476), i32(39225), i32(259), i32(31634))
+			m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5942,7 +5942,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(41716), i32(39225), i32(254), i32(31634))
+	m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6027,14 +6027,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(52024))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(52260))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6095,7 +6095,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61328))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61584))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6121,11 +6121,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(52044))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(52280))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6220,7 +6220,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(52044))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(52280))))
 			v5 = t13
 		}
 	l12:
@@ -6291,7 +6291,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(61328)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6305,7 +6305,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+61328))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6314,7 +6314,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(61328)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6559,7 +6559,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(29628), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(29800), i32(0))
 			mem = m.memory
 			v4 = t1
 			goto l2
@@ -6599,7 +6599,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(0x4455), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(17585), v7)
 			mem = m.memory
 			v4 = t12
 			goto l2
@@ -6614,7 +6614,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		{
 			t14 := int32(load32(mem, uint64(uint32(v7))+76))
 			v4 = t14
-			p15 := i32(52312)
+			p15 := i32(52552)
 			if v4 != 0 {
 				p15 = v4
 			}
@@ -6627,7 +6627,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			if v8 != 0 {
 				goto l5
 			}
-			t19 := m._rlk_error(v6, i32(-2), i32(9896), i32(0))
+			t19 := m._rlk_error(v6, i32(-2), i32(9976), i32(0))
 			mem = m.memory
 			v4 = t19
 			goto l2
@@ -6724,7 +6724,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					}
 				}
 			l7:
-				t46 := m._rlk_error(v6, i32(-12), i32(16153), i32(0))
+				t46 := m._rlk_error(v6, i32(-12), i32(16245), i32(0))
 				mem = m.memory
 				v4 = t46
 				goto l9
@@ -6786,7 +6786,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					t59 := m._rlk_identity_write(v8)
 					mem = m.memory
 					store32(mem, uint64(uint32(v8))+264, uint32(t59))
-					t60 := m._rlk_format_key(v4, i32(30470), i32(19), i32(0))
+					t60 := m._rlk_format_key(v4, i32(30642), i32(19), i32(0))
 					mem = m.memory
 					t61 := m._rlk_calloc(v8, t60+i32(1))
 					mem = m.memory
@@ -6806,13 +6806,13 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					}
 				}
 			l12:
-				t65 := m._rlk_error(v6, i32(-2), i32(9896), i32(0))
+				t65 := m._rlk_error(v6, i32(-2), i32(9976), i32(0))
 				mem = m.memory
 				v4 = t65
 				goto l9
 			}
 		l13:
-			_ = m._rlk_format_key(v4, i32(30470), i32(19), v1)
+			_ = m._rlk_format_key(v4, i32(30642), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v8))+236, uint32(i32(0)))
 			t67 := v8
@@ -6822,9 +6822,9 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			store64(mem, uint64(uint32(v8))+184, uint64(t68))
 			v2 = v8 + i32(272)
 			t70 := v2
-			p69 := i32(52324)
+			p69 := i32(52564)
 			if v11 != 0 {
-				p69 = i32(52372)
+				p69 = i32(52612)
 			}
 			t71 := int32(load32(mem, uint32(v3)))
 			t72 := int64(load64(mem, uint64(uint32(v7))+160))
@@ -6963,7 +6963,7 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(m.memory, uint64(uint32(v3))+32, uint32(v3+i32(48)))
-		m._rlk_trace(v0+i32(272), i32(18503), v3+i32(32))
+		m._rlk_trace(v0+i32(272), i32(18595), v3+i32(32))
 		{
 			if v2 == 0 {
 				goto l1
@@ -6976,12 +6976,12 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			}
 			store32(m.memory, uint64(uint32(v3))+16, uint32(v1))
 			store32(m.memory, uint64(uint32(v3))+20, uint32(v3+i32(48)))
-			_ = m._rlk_error(v2, i32(0), i32(18263), v3+i32(16))
+			_ = m._rlk_error(v2, i32(0), i32(18355), v3+i32(16))
 			goto l0
 		}
 	l1:
 		store32(m.memory, uint32(v3), uint32(v3+i32(48)))
-		_ = m._rlk_error(v2, i32(0), i32(18688), v3)
+		_ = m._rlk_error(v2, i32(0), i32(18780), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(688)
@@ -7494,7 +7494,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(61578))])
 				if t0 != 0 {
-					m.___assert_fail(i32(51439), i32(39128), i32(187), i32(32885))
+					m.___assert_fail(i32(51674), i32(39349), i32(187), i32(33065))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -7684,7 +7684,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(9896), i32(0))
+			t7 := m._rlk_error(v4, i32(-2), i32(9976), i32(0))
 			mem = m.memory
 			v7 = t7
 			goto l4
@@ -7756,7 +7756,7 @@ l0:
 			l10:
 				t15 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t15))
-				t16 := m._rlk_error(v4, i32(-1), i32(30994), v5+i32(16))
+				t16 := m._rlk_error(v4, i32(-1), i32(31166), v5+i32(16))
 				mem = m.memory
 				v7 = t16
 				if v7 != 0 {
@@ -7781,7 +7781,7 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m._strcspn(v8, i32(52017))
+					t18 := m._strcspn(v8, i32(52252))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
 					t19 := m._rlk_credentials_file_read(v5+i32(688), v8)
@@ -7797,7 +7797,7 @@ l0:
 					v7 = t20
 					store32(mem, uint64(uint32(v5))+4, uint32(v13))
 					store32(mem, uint32(v5), uint32(v7))
-					t21 := m._rlk_error(v4, i32(-1), i32(18460), v5)
+					t21 := m._rlk_error(v4, i32(-1), i32(18552), v5)
 					mem = m.memory
 					v7 = t21
 				}
@@ -7821,7 +7821,7 @@ l0:
 		l8:
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(v9))
-			t23 := m._rlk_error(v4, i32(-1), i32(17212), v5+i32(32))
+			t23 := m._rlk_error(v4, i32(-1), i32(17304), v5+i32(32))
 			mem = m.memory
 			v7 = t23
 			if v7 == 0 {
@@ -8043,7 +8043,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(52017))
+									t9 := m._strcspn(v8, i32(52252))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -8096,7 +8096,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(11831), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(11911), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -8135,7 +8135,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(30994), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(31166), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -8299,7 +8299,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(38110)
+		return i32(38331)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -8368,7 +8368,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 			goto l0
 		}
 		{
-			t1 := m._rlk_error_pattern_find(i32(52064), i32(31), v0)
+			t1 := m._rlk_error_pattern_find(i32(52304), i32(31), v0)
 			v1 = t1
 			if v1 == 0 {
 				goto l1
@@ -8417,7 +8417,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 			v5 = t4
 			store32(mem, uint32(v2), uint32(v6))
-			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(18686), v2)
+			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(18778), v2)
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v0)))
 			v5 = t6
@@ -8615,12 +8615,12 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v10))
 			store32(mem, uint64(uint32(v3))+16, uint32(v11))
 			t10 := v3
-			p9 := i32(52021)
+			p9 := i32(52256)
 			if v12 != 0 {
-				p9 = i32(51814)
+				p9 = i32(52049)
 			}
 			store32(mem, uint64(uint32(t10))+24, uint32(p9))
-			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17834), v3+i32(16))
+			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17926), v3+i32(16))
 			mem = m.memory
 			t12 := int32(load32(mem, uint32(v1)))
 			v4 = t12
@@ -8639,7 +8639,7 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 		mem = m.memory
 		v6 = t13
 		store32(mem, uint32(v3), uint32(v8))
-		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(37612), v3)
+		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(37833), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -8829,13 +8829,13 @@ func (m *Module) _add_next_step(v0, v1, v2 int32) int32 {
 		if v1 != 0 {
 			goto l0
 		}
-		v5 = i32(51749)
+		v5 = i32(51984)
 		goto l1
 	l0:
 		t3 := int32(m.memory[uint32(v1+v0+i32(3))])
-		p4 := i32(51749)
+		p4 := i32(51984)
 		if t3 == i32(46) {
-			p4 = i32(51750)
+			p4 = i32(51985)
 		}
 		v5 = p4
 	}
@@ -8852,7 +8852,7 @@ l1:
 		v6 = i32(0)
 		p6 := v5
 		if uint32(v4) > uint32(v1) {
-			p6 = i32(51736)
+			p6 = i32(51971)
 		}
 		v1 = p6
 		t7 := m._strlen(v1)
@@ -8862,7 +8862,7 @@ l1:
 		}
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17880), v3)
+		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17972), v3)
 		v6 = i32(1)
 	}
 l2:
@@ -9229,25 +9229,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(10986))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(11066))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(10986))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(11066))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10986))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10986))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10986))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10986))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10986))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(10986))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(10986))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(10986))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(11066))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -9283,16 +9283,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(11053), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(11133), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(36454), i32(33076))
+			t9 := m._fopen(i32(36675), i32(33256))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(11053), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(11133), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -9306,7 +9306,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(42585), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(42806), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -9317,7 +9317,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(18688), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(18780), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -9346,51 +9346,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(17574), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(17666), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(37703), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(37924), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(11359)))
-		t25 := m._sprintf(v5, i32(42532), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(11439)))
+		t25 := m._sprintf(v5, i32(42753), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(48253))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(48433))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(37707)))
-		t27 := m._sprintf(v5, i32(42532), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(37928)))
+		t27 := m._sprintf(v5, i32(42753), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(48253))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(48433))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(29270)))
-		t29 := m._sprintf(v5, i32(42532), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(29442)))
+		t29 := m._sprintf(v5, i32(42753), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(48253))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(48433))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(18765)))
-		t31 := m._sprintf(v5, i32(42532), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(18857)))
+		t31 := m._sprintf(v5, i32(42753), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(48253))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(48433))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(56696)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(17526), v1)
+		_ = m._sprintf(v5, i32(17618), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -9401,17 +9401,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(10986))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(11066))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(10986))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(10986))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(10986))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(10986))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(10986))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(11066))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -10335,7 +10335,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									if v10 == 0 {
 										goto l9
 									}
-									v0 = i32(10939)
+									v0 = i32(11019)
 									goto l18
 								}
 								v9 = v9 + i32(1)
@@ -10349,12 +10349,12 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(32108)
+								v1 = i32(32280)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(32108)
+							v1 = i32(32280)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -10362,7 +10362,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m._rlk_error(v4, i32(-1), i32(0x4455), v5)
+						t9 := m._rlk_error(v4, i32(-1), i32(17585), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -10434,7 +10434,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m._rlk_error(v4, i32(-1), i32(17432), v5+i32(32))
+									t26 := m._rlk_error(v4, i32(-1), i32(17524), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -10444,7 +10444,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m._rlk_error(v4, i32(-1), i32(36291), v5+i32(48))
+								t20 := m._rlk_error(v4, i32(-1), i32(36471), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -10464,7 +10464,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m._rlk_error(v4, i32(-1), i32(18290), v5+i32(16))
+				t12 := m._rlk_error(v4, i32(-1), i32(18382), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -10482,7 +10482,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(50833)
+			v0 = i32(51013)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -10994,7 +10994,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58584), v0)
+		t1 := m._clock_gettime(i32(58840), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11023,7 +11023,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58584), v1)
+		t1 := m._clock_gettime(i32(58840), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11044,7 +11044,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58580), v1)
+		t1 := m._clock_gettime(i32(58836), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11086,7 +11086,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+57232, uint32(v3))
-		_ = m._clock_gettime(i32(58580), v2)
+		_ = m._clock_gettime(i32(58836), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(56720)
 		{
@@ -11107,52 +11107,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(52432))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(52432))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(52432))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(52432))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(52432))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(52432))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(52432))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(52432))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(52432))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(52432))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(52432))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(52432))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(52432))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(52432))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(52432))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(52672))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(52432))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(52672))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -11339,7 +11339,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(57264)
-		store32(mem, uint32(v18), uint32(i32(52021)))
+		store32(mem, uint32(v18), uint32(i32(52256)))
 		v19 = v17 + i32(57256)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(57248)), uint32(v15))
@@ -11356,7 +11356,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(30735)
+				v13 = i32(30907)
 				goto l5
 			}
 		l4:
@@ -11540,7 +11540,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(9863)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(9943)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		goto l6
 	l5:
@@ -11553,7 +11553,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			}
 			t6 := int32(mem[uint32(t4+p5)])
 			if t6 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(10234)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(10314)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				goto l6
 			}
@@ -11582,7 +11582,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 		t14 := int32(mem[uint32(t12+p13)])
 		if t14 == 0 {
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(13763)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(13843)))
 			store32(mem, uint32(v0), uint32(i32(8)))
 			goto l6
 		}
@@ -11599,7 +11599,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		store32(mem, uint32(v0), uint32(v2))
 		goto l6
 	case 1:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(34906)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(35086)))
 		store32(mem, uint32(v0), uint32(i32(9)))
 		goto l6
 	case 3:
@@ -11649,18 +11649,18 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 				goto l9
 			}
 			v3 = i32(53)
-			v6 = i32(30623)
+			v6 = i32(30795)
 			goto l10
 		}
 	l9:
-		v7 = i32(48453)
+		v7 = i32(48633)
 		v3 = i32(54)
-		v6 = i32(30650)
+		v6 = i32(30822)
 		switch v10 + i32(-1) {
 		case 0:
 			goto l11
 		case 1:
-			v7 = i32(35599)
+			v7 = i32(35779)
 			v3 = i32(55)
 			goto l11
 		default:
@@ -11671,14 +11671,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v3 = p35
 		}
 	l10:
-		v7 = i32(52021)
+		v7 = i32(52256)
 	l11:
 		store32(mem, uint32(v5+i32(16)), uint32(v7))
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		t37 := v5
-		p36 := i32(51698)
+		p36 := i32(51933)
 		if v4 != 0 {
-			p36 = i32(52021)
+			p36 = i32(52256)
 		}
 		store32(mem, uint32(t37), uint32(p36))
 		t38 := v5
@@ -11690,13 +11690,13 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t40 := int64(uint64(p39) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(t38))+8, uint64(t40+i64(1)))
 		v1 = v1 + v2*i32(96) + i32(58392)
-		_ = m._snprintf(v1, i32(96), i32(17885), v5)
+		_ = m._snprintf(v1, i32(96), i32(17977), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+4, uint32(v1))
 		store32(mem, uint32(v0), uint32(v3))
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(52021)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -11998,13 +11998,13 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v10 = t17
 				t18 := int64(load64(mem, uint32(v5)))
 				v11 = t18
-				store32(mem, uint32(v7), uint32(i32(52021)))
+				store32(mem, uint32(v7), uint32(i32(52256)))
 				t19 := int64(uint64(v16) / uint64(i64(1000000)))
 				store64(mem, uint64(uint32(v3))+8, uint64(t19+i64(1)))
 				t21 := v3
-				p20 := i32(30623)
+				p20 := i32(30795)
 				if v12 != 0 {
-					p20 = i32(30650)
+					p20 = i32(30822)
 				}
 				store32(mem, uint64(uint32(t21))+4, uint32(p20))
 				t22 := int64(uint64(v19*v10+i64(999)) / uint64(i64(1000)))
@@ -12027,12 +12027,12 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 					p28 = 1
 				}
 				v15 = p28
-				p29 := i32(51698)
+				p29 := i32(51933)
 				if v15 != 0 {
-					p29 = i32(52021)
+					p29 = i32(52256)
 				}
 				store32(mem, uint32(t23), uint32(p29))
-				_ = m._snprintf(v4, i32(96), i32(17885), v3)
+				_ = m._snprintf(v4, i32(96), i32(17977), v3)
 				mem = m.memory
 				store32(mem, uint32(v13), uint32(v4))
 				t32 := v0 + v9<<2 + i32(58264)
@@ -12744,7 +12744,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			default:
 				goto l0
 			case 0:
-				_ = m._rlk_error(v2, i32(-5), i32(16364), i32(0))
+				_ = m._rlk_error(v2, i32(-5), i32(16456), i32(0))
 				t6 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t7 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t6|t7, v3+i32(8))
@@ -12755,7 +12755,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(37856), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(38077), i32(0))
 			}
 		}
 	l3:
@@ -12872,12 +12872,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint32(t18), uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t19 := m._rlk_error(v6, i32(-1), i32(11959), v7)
+					t19 := m._rlk_error(v6, i32(-1), i32(12039), v7)
 					mem = m.memory
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m._rlk_error(v6, i32(-1), i32(50869), i32(0))
+					t20 := m._rlk_error(v6, i32(-1), i32(51049), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -13113,11 +13113,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(0x9998)))
+			store32(mem, uint32(v2), uint32(i32(39541)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(58392)
-			_ = m._snprintf(v0, i32(96), i32(15766), v2)
+			_ = m._snprintf(v0, i32(96), i32(15858), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -13137,9 +13137,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(17579)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(17671)))
 		v0 = v3 + v4*i32(96) + i32(58392)
-		_ = m._snprintf(v0, i32(96), i32(15766), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(15858), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -13225,7 +13225,7 @@ func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
 		t16 := int32(uint32(v10) / uint32(i32(1000)))
 		store32(mem, uint64(uint32(v3))+4, uint32(t16))
 		store32(mem, uint32(v3), uint32(v2+i32(4)))
-		_ = m._rlk_error(v2, v1, i32(18309), v3)
+		_ = m._rlk_error(v2, v1, i32(18401), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(16)
@@ -13546,147 +13546,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(31336)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(47705)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(31336)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(31508)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(47885)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(31508)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(29251)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(51839), v4+i32(320))
+		m._put(v4+i32(480), i32(52074), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31336), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31508), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(31351)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(47963)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(31351)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(31523)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(48143)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(31523)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(29251)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(51839), v4+i32(304))
+		m._put(v4+i32(480), i32(52074), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31351), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31523), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(29079)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(31452)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(47607)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(31452)))
-		m._put(v4+i32(480), i32(51839), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(31624)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(47787)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(31624)))
+		m._put(v4+i32(480), i32(52074), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(31452), i32(0), i32(29950), i32(37638), t6)
+		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(37859), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(31452), i32(0), i32(29950), i32(30869), t7)
+		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(31041), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(31452), i32(0), i32(29950), i32(32759), t8)
+		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(32939), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(29079)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(31364)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(47877)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(31364)))
-		m._put(v4+i32(480), i32(51839), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(31536)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(0xbbb9)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(31536)))
+		m._put(v4+i32(480), i32(52074), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(31364), i32(0), i32(10544), i32(12198), t9)
+		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(12278), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(31364), i32(0), i32(10544), i32(34748), t10)
+		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(34928), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(31364), i32(0), i32(10544), i32(16344), t11)
+		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(16436), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(31554)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(47827)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(31554)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(31726)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(48007)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(31726)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(29251)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(51839), v4+i32(256))
+		m._put(v4+i32(480), i32(52074), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31554), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31726), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(31538)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(47396)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(31538)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(31710)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(47576)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(31710)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(29251)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(51839), v4+i32(240))
+		m._put(v4+i32(480), i32(52074), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31538), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31710), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(29079)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(31437)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(47734)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(31437)))
-		m._put(v4+i32(480), i32(51839), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(31609)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(47914)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(31609)))
+		m._put(v4+i32(480), i32(52074), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(31437), i32(0), i32(34898), i32(31649), t14)
+		m._line(v4+i32(480), i32(31609), i32(0), i32(35078), i32(31821), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(31437), i32(0), i32(34898), i32(38236), t15)
+		m._line(v4+i32(480), i32(31609), i32(0), i32(35078), i32(38457), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(31480)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(47946)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(31480)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(31652)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(48126)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(31652)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(29251)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(51839), v4+i32(208))
+		m._put(v4+i32(480), i32(52074), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31480), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31652), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(31467)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(47668)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(31467)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(29079)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(31639)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(47848)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(31639)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(29251)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(51839), v4+i32(192))
+		m._put(v4+i32(480), i32(52074), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31467), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31639), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(16091)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(47461)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(16091)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(35666)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(16183)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(47641)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(16183)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(35846)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(51839), v4+i32(176))
+		m._put(v4+i32(480), i32(52074), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(16091), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(16183), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(37632)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(0xbb33)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(37632)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(35666)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(37853)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(48103)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(37853)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(35846)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(51839), v4+i32(160))
+		m._put(v4+i32(480), i32(52074), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37632), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37853), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(32051)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(47260)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(32051)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(35666)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(32223)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(47440)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(32223)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(35846)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(51839), v4+i32(144))
+		m._put(v4+i32(480), i32(52074), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(32051), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(32223), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(15062)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(48022)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(15062)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(35666)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(15154)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(48202)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(15154)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(35846)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(51839), v4+i32(128))
+		m._put(v4+i32(480), i32(52074), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(15062), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(15154), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -13694,11 +13694,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(29620)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(47318)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(29620)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(35666)))
-		m._put(v4+i32(480), i32(51839), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(29792)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(47498)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(29792)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(35846)))
+		m._put(v4+i32(480), i32(52074), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -13754,7 +13754,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(29620), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(29792), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -13764,11 +13764,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(35666)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(32612)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(47501)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(32612)))
-		m._put(v4+i32(480), i32(51839), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(32792)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(47681)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(32792)))
+		m._put(v4+i32(480), i32(52074), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -13789,7 +13789,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(32612), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(32792), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -13801,11 +13801,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(35666)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(32612)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(47501)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(32612)))
-		m._put(v4+i32(480), i32(51839), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(32792)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(47681)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(32792)))
+		m._put(v4+i32(480), i32(52074), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -13813,21 +13813,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(52532))))
+			t46 := int32(load32(mem, uint32(v2+i32(52772))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(52528))))
+			t47 := int32(load32(mem, uint32(v2+i32(52768))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(52536))))
+			t49 := int32(load32(mem, uint32(v2+i32(52776))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(51839), v4+i32(64))
+			m._put(v4+i32(480), i32(52074), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(52540)
+			v7 = v2 + i32(52780)
 			v2 = i32(0)
 		l12:
 			{
@@ -13848,11 +13848,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(31081)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(17378)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(47554)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(17378)))
-			m._put(v4+i32(480), i32(51839), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(31253)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(17470)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(47734)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(17470)))
+			m._put(v4+i32(480), i32(52074), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -13872,9 +13872,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+32277])
+							t57 := int32(mem[uint64(uint32(i32(0)))+32457])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+32273))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+32453))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -13885,12 +13885,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(11057), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(11137), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(13872), t62, i32(35642), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(13952), t62, i32(35822), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -13898,7 +13898,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(30840), i32(0))
+				m._put(v4+i32(480), i32(31012), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -13910,10 +13910,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(51820), v4+i32(16))
+				m._put(v4+i32(480), i32(52055), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(11741), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(11821), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -13927,11 +13927,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(31081)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(17378)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(47554)))
-		store32(mem, uint32(v4), uint32(i32(17378)))
-		m._put(v4+i32(480), i32(51839), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(31253)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(17470)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(47734)))
+		store32(mem, uint32(v4), uint32(i32(17470)))
+		m._put(v4+i32(480), i32(52074), v4)
 		mem = m.memory
 	}
 l1:
@@ -14008,7 +14008,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(0x999e)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(39547)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -14059,7 +14059,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(51833), v6)
+	m._put(v0, i32(52068), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -14069,15 +14069,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(12198)))
+	store32(mem, uint32(v4), uint32(i32(12278)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(36137)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(0x8ddd)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(9792)
+	v6 = i32(9872)
 	v1 = i32(0)
 l10:
 	{
@@ -14167,7 +14167,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(51628)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(51863)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -14265,7 +14265,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(51629)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(51864)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -14280,7 +14280,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(48259)
+		v6 = i32(48439)
 	}
 l0:
 	{
@@ -14315,9 +14315,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(51818)
+		p77 := i32(52053)
 		if v3 != 0 {
-			p77 = i32(51631)
+			p77 = i32(51866)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -14402,7 +14402,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(52497))])
+					t3 := int32(mem[uint32(v8<<3+i32(52737))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -14433,7 +14433,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(52500))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(52740))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -14487,9 +14487,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(52464))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(52704))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(52464))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(52704))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -14523,14 +14523,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(30766)
+			v6 = i32(30938)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(39472)
+				p34 := i32(39693)
 				if v8 == i32(34) {
-					p34 = i32(51625)
+					p34 = i32(51860)
 				}
 				v6 = p34
 				fallthrough
@@ -14633,7 +14633,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(56112)
+				v6 = i32(56368)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -14653,7 +14653,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(51712))
+							t11 := m._strstr(v4, i32(51947))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -14667,12 +14667,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(14463)
+						p14 := i32(14555)
 						if v5 != 0 {
-							p14 = i32(41481)
+							p14 = i32(41702)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(64), i32(1024), i32(18044), v3+i32(16))
+						_ = m._snprintf(v3+i32(64), i32(1024), i32(18136), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -14692,7 +14692,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(64)))
-			t17 := m._rlk_error(v2, v8, i32(18688), v3)
+			t17 := m._rlk_error(v2, v8, i32(18780), v3)
 			mem = m.memory
 			v6 = t17
 			goto l8
@@ -14770,11 +14770,11 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					}
 				}
 			l11:
-				v4 = i32(15981)
+				v4 = i32(16073)
 				if v5&i32(1) == 0 {
 					goto l16
 				}
-				t31 := m._rlk_error(v2, i32(-1), i32(30001), i32(0))
+				t31 := m._rlk_error(v2, i32(-1), i32(30173), i32(0))
 				mem = m.memory
 				v6 = t31
 				if v6 != 0 {
@@ -14786,12 +14786,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				}
 			}
 		l9:
-			v4 = i32(35021)
+			v4 = i32(35201)
 			t33 := int32(load32(mem, uint32(v0+i32(204))))
 			if t33 != 0 {
 				goto l16
 			}
-			v4 = i32(34990)
+			v4 = i32(35170)
 			t34 := int32(load32(mem, uint32(v0+i32(208))))
 			if t34 != 0 {
 				goto l16
@@ -14800,13 +14800,13 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			goto l8
 		}
 	l16:
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(52672)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(52912)))
 		store32(mem, uint64(uint32(v3))+48, uint32(v4))
-		m._rlk_trace(v0+i32(272), i32(18478), v3+i32(48))
+		m._rlk_trace(v0+i32(272), i32(18570), v3+i32(48))
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(52672)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(52912)))
 		store32(mem, uint64(uint32(v3))+32, uint32(v4))
-		t35 := m._rlk_error(v2, i32(0), i32(18478), v3+i32(32))
+		t35 := m._rlk_error(v2, i32(0), i32(18570), v3+i32(32))
 		v6 = t35
 	}
 l8:
@@ -14856,7 +14856,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(53388))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(34561), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(34741), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -14936,7 +14936,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v6&i32(1) == 0 {
 			goto l4
 		}
-		t20 := m._rlk_error(v3, i32(-1), i32(30001), i32(0))
+		t20 := m._rlk_error(v3, i32(-1), i32(30173), i32(0))
 		v8 = t20
 	}
 l4:
@@ -14971,7 +14971,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(56112)
+	v4 = i32(56368)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -15021,13 +15021,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(52021)
+			p10 := i32(52256)
 			if v5 != 0 {
-				p10 = i32(51817)
+				p10 = i32(52052)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(17880), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(17972), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -15043,7 +15043,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(40105), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(40326), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -15060,7 +15060,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(15584), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(15676), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -15097,13 +15097,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(52021)
+		p25 := i32(52256)
 		if v5 != 0 {
-			p25 = i32(51817)
+			p25 = i32(52052)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(17880), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(17972), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -15125,14 +15125,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(38543)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(38764)))
 		t30 := v2
-		p29 := i32(52021)
+		p29 := i32(52256)
 		if v4 != 0 {
-			p29 = i32(51814)
+			p29 = i32(52049)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(17880), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(17972), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(352)
@@ -15145,7 +15145,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(17903), v2)
+	_ = m._snprintf(v0, i32(64), i32(17995), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -15217,7 +15217,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(128)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(57552)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(57808)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -15277,7 +15277,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(56112)
+	v4 = i32(56368)
 	mem := m.memory
 	{
 	l3:
@@ -15292,7 +15292,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18688), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(18780), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -15323,13 +15323,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(15856), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(15948), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(56112)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(56368)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18688), v2)
+			_ = m._snprintf(v0, i32(128), i32(18780), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -15382,23 +15382,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+56112))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+56368))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+48575))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+48755))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+48567))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+48747))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+48559))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+48739))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+48551))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+48731))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+48543))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+48723))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+48535))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+48715))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+48527))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+48707))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -15409,19 +15409,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+56112))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+56368))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+16231))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+16323))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+16223))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+16315))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+16215))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+16307))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+16207))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+16299))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+16199))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+16291))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -15468,15 +15468,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(18696)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(18788)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+38420))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+38641))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+38412))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+38633))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+38404))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+38625))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+38396))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+38617))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -15498,33 +15498,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(34962)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(35142)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+29479))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+29651))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+29471))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+29643))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+29463))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+29635))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(56112)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(56368)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+17370))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+17462))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+17365))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+17457))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+17357))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+17449))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+17349))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+17441))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+17341))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+17433))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+17333))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+0x4411))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -15533,7 +15533,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(57552)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(57808)), uint32(i32(128)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -15575,7 +15575,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(9924), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(10004), i32(0))
 		v3 = t5
 	}
 l0:
@@ -15587,7 +15587,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(57552)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(57808)), uint32(i32(128)))
 	{
 		{
 			if v1 == 0 {
@@ -15629,7 +15629,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(9924), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(10004), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -15661,7 +15661,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(18478), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(18570), v3)
 		v1 = t10
 	}
 l3:
@@ -15681,7 +15681,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l0
 				}
-				v3 = i32(9994)
+				v3 = i32(10074)
 				t1 := int32(load32(mem, uint32(v1)))
 				v4 = t1
 				if uint32(v4) < uint32(i32(4)) {
@@ -15722,7 +15722,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(16169)
+				v3 = i32(16261)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -15732,16 +15732,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(38095), i32(14))
+					t8 := m._memcmp(v1, i32(38316), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(29297)
+					v3 = i32(29469)
 					goto l1
 				}
 			l4:
-				v3 = i32(29361)
+				v3 = i32(29533)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -15753,7 +15753,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(29483)
+			v3 = i32(29655)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -15763,7 +15763,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(18688), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(18780), v2)
 		v1 = t13
 	}
 l5:
@@ -15824,7 +15824,7 @@ func (m *Module) _rlk_semaphore_options_import(v0, v1 int32) int32 {
 				v2 = t5
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(10069), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(10149), i32(0))
 			v2 = t6
 		}
 	l2:
@@ -15848,7 +15848,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(17098), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(17190), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -15880,7 +15880,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(15848), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(15940), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -15913,16 +15913,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(56112)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(56368)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(18444), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(18536), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(18478), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(18570), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -15933,7 +15933,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(18688), v2)
+		_ = m._rlk_error(v1, v0, i32(18780), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -15949,7 +15949,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(41587), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(41808), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -15995,7 +15995,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t8 := m._rlk_environment_get(i32(42061))
+						t8 := m._rlk_environment_get(i32(42282))
 						mem = m.memory
 						v1 = t8
 						if v1 != 0 {
@@ -16004,12 +16004,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t9 != 0 {
 								goto l5
 							}
-							t10 := m._rlk_error(v2, i32(-1), i32(35468), i32(0))
+							t10 := m._rlk_error(v2, i32(-1), i32(35648), i32(0))
 							mem = m.memory
 							v1 = t10
 							goto l6
 						}
-						v5 = i32(32250)
+						v5 = i32(32430)
 						goto l5
 					}
 				l5:
@@ -16031,7 +16031,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t14 := m._open(v5, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t14
-					t15 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+					t15 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 					v6 = t15
 					{
 						var p16 int32
@@ -16054,7 +16054,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(31091)
+						v1 = i32(31263)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -16070,7 +16070,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v5 = t19
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v5))
-						t20 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(64))
+						t20 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(64))
 						mem = m.memory
 						v1 = t20
 						goto l6
@@ -16091,9 +16091,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t24 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t24
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(31783)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(31955)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t25 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(176))
+						t25 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(176))
 						mem = m.memory
 						v1 = t25
 						goto l13
@@ -16120,7 +16120,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t29 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+							t29 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 							t30 := m._strerror(t29)
 							mem = m.memory
 							v1 = t30
@@ -16130,7 +16130,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t32
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t33 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(80))
+							t33 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(80))
 							mem = m.memory
 							v1 = t33
 							goto l16
@@ -16144,9 +16144,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t35 := m._rlk_path_shown(v3+i32(832), t34)
 							mem = m.memory
 							v1 = t35
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(0xa555)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(42546)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t36 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(96))
+							t36 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(96))
 							mem = m.memory
 							v1 = t36
 							goto l16
@@ -16163,7 +16163,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t39))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t40 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(160))
+							t40 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(160))
 							mem = m.memory
 							v1 = t40
 							goto l16
@@ -16194,10 +16194,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t45 := int32(load32(mem, uint64(uint32(i32(56112)+v1*i32(60)))+4))
+								t45 := int32(load32(mem, uint64(uint32(i32(56368)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t45))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(18444), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(18536), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -16205,7 +16205,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t47 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t47))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(18478), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(18570), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -16214,7 +16214,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t50))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t51 := m._rlk_error(v2, i32(-1), i32(18478), v3+i32(112))
+						t51 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(112))
 						mem = m.memory
 						v1 = t51
 					}
@@ -16280,7 +16280,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t60 := m._rlk_environment_get(i32(40246))
+				t60 := m._rlk_environment_get(i32(40467))
 				mem = m.memory
 				v1 = t60
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -16293,7 +16293,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(40246)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(40467)))
 						t63 := v4
 						v5 = v4 + i32(692)
 						store32(mem, uint64(uint32(t63))+1224, uint32(v5))
@@ -16309,7 +16309,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t65 != 0 {
 									goto l28
 								}
-								v1 = i32(48169)
+								v1 = i32(48349)
 								goto l27
 							}
 						l28:
@@ -16322,7 +16322,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t67 := m._rlk_error(v2, i32(-1), i32(18673), v3+i32(48))
+						t67 := m._rlk_error(v2, i32(-1), i32(18765), v3+i32(48))
 						mem = m.memory
 						v1 = t67
 						goto l30
@@ -16341,16 +16341,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t70 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(16464)))
-						t71 := m._rlk_error(v2, i32(-1), i32(35384), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(16556)))
+						t71 := m._rlk_error(v2, i32(-1), i32(35564), v3+i32(32))
 						mem = m.memory
 						v1 = t71
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v5))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(16464)))
-					t72 := m._rlk_error(v2, i32(-1), i32(40120), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(16556)))
+					t72 := m._rlk_error(v2, i32(-1), i32(40341), v3+i32(16))
 					mem = m.memory
 					v1 = t72
 				}
@@ -16398,7 +16398,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
 				store32(mem, uint32(v3), uint32(v11))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(18270), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(18362), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -16547,7 +16547,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(16983), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(17075), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -16598,7 +16598,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(36088)
+					v3 = i32(36268)
 					goto l0
 				}
 			l1:
@@ -16612,7 +16612,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(18478), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(18570), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -16716,18 +16716,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(17309)
+			p1 := i32(17401)
 			if v0 != 0 {
-				p1 = i32(11151)
+				p1 = i32(11231)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(41602), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(41823), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(17309), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(17401), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -16749,7 +16749,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(11117), i32(0))
+		_ = m._snprintf(v3, v4, i32(11197), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -16768,7 +16768,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(9896), i32(0))
+						_ = m._snprintf(v3, v4, i32(9976), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -16777,7 +16777,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(56112)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(56368)+i32(328))))
 					v12 = t8
 					v13 = i32(0)
 					v14 = i32(0)
@@ -16835,7 +16835,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									v2 = i32(0)
 									v15 = i32(0)
 									{
-										t17 := m._strncmp(v1, i32(11516), i32(6))
+										t17 := m._strncmp(v1, i32(11596), i32(6))
 										mem = m.memory
 										if t17 != 0 {
 											goto l8
@@ -16867,7 +16867,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									}
 								l8:
 									v1 = v1 + v15
-									t22 := m._strncmp(v1, i32(48245), i32(2))
+									t22 := m._strncmp(v1, i32(48425), i32(2))
 									mem = m.memory
 									t23 := v1
 									var p24 int32
@@ -16948,7 +16948,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	goto l20
 																}
 																if v16 == 0 {
-																	t35 := m._strncmp(v15, i32(48226), i32(8))
+																	t35 := m._strncmp(v15, i32(48406), i32(8))
 																	mem = m.memory
 																	t36 := v15
 																	var p37 int32
@@ -16956,7 +16956,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		p37 = 1
 																	}
 																	v18 = t36 + p37<<3
-																	v2 = i32(56112) + i32(4)
+																	v2 = i32(56368) + i32(4)
 																	v19 = v17 + v13
 																	v1 = i32(0)
 																	v15 = v9
@@ -16975,9 +16975,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l25
 																			}
 																		l23:
-																			p39 := i32(36137)
+																			p39 := i32(0x8ddd)
 																			if v1 == i32(24) {
-																				p39 = i32(17309)
+																				p39 = i32(17401)
 																			}
 																			v16 = p39
 																		}
@@ -17060,7 +17060,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								case 0, 2:
 																									goto l44
 																								default:
-																									v20 = i32(32649)
+																									v20 = i32(32829)
 																									v15 = v19 + v2
 																									t57 := int32(mem[uint32(v15)])
 																									if t57 == 0 {
@@ -17133,7 +17133,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											if v2 == i32(59) {
 																												goto l54
 																											}
-																											v20 = i32(32671)
+																											v20 = i32(32851)
 																											goto l46
 																										}
 																										v2 = v2 + v17
@@ -17192,7 +17192,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																									if t74 != 0 {
 																										goto l58
 																									}
-																									v20 = i32(32347)
+																									v20 = i32(32527)
 																									goto l46
 																								}
 																							l58:
@@ -17269,7 +17269,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																													}
 																												}
 																											l65:
-																												v20 = i32(35033)
+																												v20 = i32(35213)
 																												if v1 != i32(92) {
 																													goto l61
 																												}
@@ -17279,11 +17279,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																												goto l61
 																											}
-																											v20 = i32(31913)
+																											v20 = i32(32085)
 																											goto l61
 																										}
 																									}
-																									v20 = i32(11293)
+																									v20 = i32(11373)
 																									goto l61
 																								}
 																							l59:
@@ -17304,7 +17304,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								}
 																							l66:
 																								{
-																									t97 := int32(load32(mem, uint64(uint32(i32(56112)+v18*i32(60)))+8))
+																									t97 := int32(load32(mem, uint64(uint32(i32(56368)+v18*i32(60)))+8))
 																									if t97 != i32(6) {
 																										goto l67
 																									}
@@ -17334,7 +17334,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																											}
 																										l69:
-																											v20 = i32(35033)
+																											v20 = i32(35213)
 																											if v2 != i32(92) {
 																												goto l46
 																											}
@@ -17344,7 +17344,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											}
 																											goto l6
 																										}
-																										v20 = i32(31913)
+																										v20 = i32(32085)
 																										goto l46
 																									}
 																								}
@@ -17358,14 +17358,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								goto l70
 																							}
 																						l61:
-																							t103 := int32(load32(mem, uint64(uint32(i32(56112)+v18*i32(60)))+4))
+																							t103 := int32(load32(mem, uint64(uint32(i32(56368)+v18*i32(60)))+4))
 																							v1 = t103
 																							goto l71
 																						}
 																					l70:
-																						p104 := i32(36137)
+																						p104 := i32(0x8ddd)
 																						if v18 == i32(24) {
-																							p104 = i32(17309)
+																							p104 = i32(17401)
 																						}
 																						v1 = p104
 																					}
@@ -17376,12 +17376,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					store32(mem, uint64(uint32(v5))+228, uint32(v1))
 																					store32(mem, uint64(uint32(v5))+224, uint32(v14))
 																					t107 := v5
-																					p106 := i32(52021)
+																					p106 := i32(52256)
 																					if v2 != 0 {
-																						p106 = i32(51814)
+																						p106 = i32(52049)
 																					}
 																					store32(mem, uint64(uint32(t107))+232, uint32(p106))
-																					_ = m._snprintf(v3, v4, i32(17818), v5+i32(224))
+																					_ = m._snprintf(v3, v4, i32(17910), v5+i32(224))
 																					mem = m.memory
 																					v1 = i32(0)
 																					goto l1
@@ -17439,20 +17439,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				store32(mem, uint64(uint32(v5))+220, uint32(v17))
 																				store32(mem, uint64(uint32(v5))+208, uint32(v14))
 																				t50 := v5
-																				p49 := i32(36137)
+																				p49 := i32(0x8ddd)
 																				if v18 == i32(24) {
-																					p49 = i32(17309)
+																					p49 = i32(17401)
 																				}
 																				v1 = p49
 																				store32(mem, uint64(uint32(t50))+212, uint32(v1))
 																				t51 := int32(mem[uint32(v1)])
 																				t53 := v5
-																				p52 := i32(52021)
+																				p52 := i32(52256)
 																				if t51 != 0 {
-																					p52 = i32(51814)
+																					p52 = i32(52049)
 																				}
 																				store32(mem, uint64(uint32(t53))+216, uint32(p52))
-																				_ = m._snprintf(v3, v4, i32(17818), v5+i32(208))
+																				_ = m._snprintf(v3, v4, i32(17910), v5+i32(208))
 																				mem = m.memory
 																				v1 = i32(0)
 																				goto l1
@@ -17491,11 +17491,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							l7:
 								{
 									if v13&i32(255) == 0 {
-										store32(mem, uint64(uint32(v5))+92, uint32(i32(41487)))
-										store32(mem, uint64(uint32(v5))+88, uint32(i32(52021)))
-										store32(mem, uint64(uint32(v5))+84, uint32(i32(52021)))
+										store32(mem, uint64(uint32(v5))+92, uint32(i32(41708)))
+										store32(mem, uint64(uint32(v5))+88, uint32(i32(52256)))
+										store32(mem, uint64(uint32(v5))+84, uint32(i32(52256)))
 										store32(mem, uint64(uint32(v5))+80, uint32(v14))
-										_ = m._snprintf(v3, v4, i32(17818), v5+i32(80))
+										_ = m._snprintf(v3, v4, i32(17910), v5+i32(80))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17551,20 +17551,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l6
 									}
 									store32(mem, uint64(uint32(v5))+108, uint32(v17))
-									store32(mem, uint64(uint32(v5))+104, uint32(i32(51814)))
-									store32(mem, uint64(uint32(v5))+100, uint32(i32(17309)))
+									store32(mem, uint64(uint32(v5))+104, uint32(i32(52049)))
+									store32(mem, uint64(uint32(v5))+100, uint32(i32(17401)))
 									store32(mem, uint64(uint32(v5))+96, uint32(v14))
-									_ = m._snprintf(v3, v4, i32(17818), v5+i32(96))
+									_ = m._snprintf(v3, v4, i32(17910), v5+i32(96))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
 							l15:
 								store32(mem, uint64(uint32(v5))+112, uint32(v14))
-								store32(mem, uint64(uint32(v5))+116, uint32(i32(52021)))
-								store32(mem, uint64(uint32(v5))+120, uint32(i32(52021)))
-								store32(mem, uint64(uint32(v5))+124, uint32(i32(17940)))
-								_ = m._snprintf(v3, v4, i32(17818), v5+i32(112))
+								store32(mem, uint64(uint32(v5))+116, uint32(i32(52256)))
+								store32(mem, uint64(uint32(v5))+120, uint32(i32(52256)))
+								store32(mem, uint64(uint32(v5))+124, uint32(i32(18032)))
+								_ = m._snprintf(v3, v4, i32(17910), v5+i32(112))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17599,23 +17599,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t121 := int32(load32(mem, uint32(t120+p119+i32(540))))
 								v1 = t121
-								store32(mem, uint64(uint32(v5))+76, uint32(i32(39907)))
+								store32(mem, uint64(uint32(v5))+76, uint32(i32(40128)))
 								store32(mem, uint64(uint32(v5))+64, uint32(v1))
 								t123 := v5
-								p122 := i32(36137)
+								p122 := i32(0x8ddd)
 								if v2 != 0 {
-									p122 = i32(17309)
+									p122 = i32(17401)
 								}
 								v1 = p122
 								store32(mem, uint64(uint32(t123))+68, uint32(v1))
 								t124 := int32(mem[uint32(v1)])
 								t126 := v5
-								p125 := i32(52021)
+								p125 := i32(52256)
 								if t124 != 0 {
-									p125 = i32(51814)
+									p125 = i32(52049)
 								}
 								store32(mem, uint64(uint32(t126))+72, uint32(p125))
-								_ = m._snprintf(v3, v4, i32(17818), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(17910), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17634,22 +17634,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l82
 											}
-											t138 := int32(load32(mem, uint32(i32(56112)+i32(184))))
+											t138 := int32(load32(mem, uint32(i32(56368)+i32(184))))
 											v1 = t138
 											t139 := int32(mem[uint32(v1)])
 											v2 = t139
 											t140 := int32(load32(mem, uint32(v0+i32(552))))
 											v15 = t140
-											store32(mem, uint64(uint32(v5))+28, uint32(i32(29703)))
+											store32(mem, uint64(uint32(v5))+28, uint32(i32(29875)))
 											store32(mem, uint64(uint32(v5))+20, uint32(v1))
 											store32(mem, uint64(uint32(v5))+16, uint32(v15))
 											t142 := v5
-											p141 := i32(52021)
+											p141 := i32(52256)
 											if v2 != 0 {
-												p141 = i32(51814)
+												p141 = i32(52049)
 											}
 											store32(mem, uint64(uint32(t142))+24, uint32(p141))
-											_ = m._snprintf(v3, v4, i32(17818), v5+i32(16))
+											_ = m._snprintf(v3, v4, i32(17910), v5+i32(16))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -17657,22 +17657,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l82
 										}
-										t132 := int32(load32(mem, uint32(i32(56112)+i32(124))))
+										t132 := int32(load32(mem, uint32(i32(56368)+i32(124))))
 										v1 = t132
 										t133 := int32(mem[uint32(v1)])
 										v2 = t133
 										t134 := int32(load32(mem, uint32(v0+i32(548))))
 										v15 = t134
-										store32(mem, uint64(uint32(v5))+44, uint32(i32(29684)))
+										store32(mem, uint64(uint32(v5))+44, uint32(i32(29856)))
 										store32(mem, uint64(uint32(v5))+36, uint32(v1))
 										store32(mem, uint64(uint32(v5))+32, uint32(v15))
 										t136 := v5
-										p135 := i32(52021)
+										p135 := i32(52256)
 										if v2 != 0 {
-											p135 = i32(51814)
+											p135 = i32(52049)
 										}
 										store32(mem, uint64(uint32(t136))+40, uint32(p135))
-										_ = m._snprintf(v3, v4, i32(17818), v5+i32(32))
+										_ = m._snprintf(v3, v4, i32(17910), v5+i32(32))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17689,26 +17689,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l83
 										}
-										t147 := int32(load32(mem, uint32(i32(56112)+i32(364))))
+										t147 := int32(load32(mem, uint32(i32(56368)+i32(364))))
 										v1 = t147
 										t148 := int32(mem[uint32(v1)])
 										v15 = t148
 										t149 := int32(load32(mem, uint32(v0+i32(560))))
 										t151 := v5
-										p150 := i32(12245)
+										p150 := i32(12325)
 										if t149 != 0 {
-											p150 = i32(31162)
+											p150 = i32(31334)
 										}
 										store32(mem, uint64(uint32(t151))+12, uint32(p150))
 										store32(mem, uint64(uint32(v5))+4, uint32(v1))
 										store32(mem, uint32(v5), uint32(v2))
 										t153 := v5
-										p152 := i32(52021)
+										p152 := i32(52256)
 										if v15 != 0 {
-											p152 = i32(51814)
+											p152 = i32(52049)
 										}
 										store32(mem, uint64(uint32(t153))+8, uint32(p152))
-										_ = m._snprintf(v3, v4, i32(17818), v5)
+										_ = m._snprintf(v3, v4, i32(17910), v5)
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17720,7 +17720,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+48, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(18688), v5+i32(48))
+								_ = m._snprintf(v3, v4, i32(18780), v5+i32(48))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17731,25 +17731,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l35:
-				p156 := i32(36137)
+				p156 := i32(0x8ddd)
 				if v15 == i32(24) {
-					p156 = i32(17309)
+					p156 = i32(17401)
 				}
 				v1 = p156
 			}
 		l36:
 			t157 := int32(mem[uint32(v1)])
 			v2 = t157
-			store32(mem, uint64(uint32(v5))+252, uint32(i32(34686)))
+			store32(mem, uint64(uint32(v5))+252, uint32(i32(34866)))
 			store32(mem, uint64(uint32(v5))+244, uint32(v1))
 			store32(mem, uint64(uint32(v5))+240, uint32(v14))
 			t159 := v5
-			p158 := i32(52021)
+			p158 := i32(52256)
 			if v2 != 0 {
-				p158 = i32(51814)
+				p158 = i32(52049)
 			}
 			store32(mem, uint64(uint32(t159))+248, uint32(p158))
-			_ = m._snprintf(v3, v4, i32(17818), v5+i32(240))
+			_ = m._snprintf(v3, v4, i32(17910), v5+i32(240))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -17768,15 +17768,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l84
 						}
-						p162 := i32(36137)
+						p162 := i32(0x8ddd)
 						if v1 == i32(24) {
-							p162 = i32(17309)
+							p162 = i32(17401)
 						}
 						v7 = p162
 						goto l85
 					}
 				l84:
-					t163 := int32(load32(mem, uint64(uint32(i32(56112)+v1*i32(60)))+4))
+					t163 := int32(load32(mem, uint64(uint32(i32(56368)+v1*i32(60)))+4))
 					v7 = t163
 					if v7 == 0 {
 						goto l86
@@ -17922,20 +17922,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v19 != i32(26) {
 				goto l97
 			}
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(52768)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53008)), uint32(i32(384)))
 			goto l98
 		l88:
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(52768)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53008)), uint32(i32(384)))
 			if v7 != 0 {
 				goto l99
 			}
 		l98:
-			v16 = i32(17309)
-			v6 = i32(52021)
+			v16 = i32(17401)
+			v6 = i32(52256)
 			v1 = i32(4)
 		l101:
 			{
-				t183 := int32(load32(mem, uint32(i32(56112)+v1)))
+				t183 := int32(load32(mem, uint32(i32(56368)+v1)))
 				v15 = t183
 				if v15 == 0 {
 					goto l100
@@ -17945,9 +17945,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t184
 				store32(mem, uint64(uint32(v5))+164, uint32(v16))
 				store32(mem, uint64(uint32(v5))+160, uint32(v6))
-				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(17880), v5+i32(160))
+				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(17972), v5+i32(160))
 				mem = m.memory
-				v6 = i32(51817)
+				v6 = i32(52052)
 				v16 = v15
 			}
 		l100:
@@ -17959,33 +17959,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t186
 			store32(mem, uint64(uint32(v5))+144, uint32(v16))
-			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(18255), v5+i32(144))
+			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(18347), v5+i32(144))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+136, uint32(i32(52021)))
-			store32(mem, uint64(uint32(v5))+132, uint32(i32(52021)))
+			store32(mem, uint64(uint32(v5))+136, uint32(i32(52256)))
+			store32(mem, uint64(uint32(v5))+132, uint32(i32(52256)))
 			store32(mem, uint64(uint32(v5))+128, uint32(v14))
 			store32(mem, uint64(uint32(v5))+140, uint32(v5+i32(256)))
-			_ = m._snprintf(v3, v4, i32(17818), v5+i32(128))
+			_ = m._snprintf(v3, v4, i32(17910), v5+i32(128))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l99:
 		store32(mem, uint64(uint32(v5))+192, uint32(v7))
-		_ = m._snprintf(v5+i32(256), i32(384), i32(42439), v5+i32(192))
+		_ = m._snprintf(v5+i32(256), i32(384), i32(42660), v5+i32(192))
 		mem = m.memory
 		t190 := int32(mem[uint32(v18)])
 		v1 = t190
 		store32(mem, uint64(uint32(v5))+180, uint32(v18))
 		store32(mem, uint64(uint32(v5))+176, uint32(v14))
 		t192 := v5
-		p191 := i32(52021)
+		p191 := i32(52256)
 		if v1 != 0 {
-			p191 = i32(51814)
+			p191 = i32(52049)
 		}
 		store32(mem, uint64(uint32(t192))+184, uint32(p191))
 		store32(mem, uint64(uint32(v5))+188, uint32(v5+i32(256)))
-		_ = m._snprintf(v3, v4, i32(17818), v5+i32(176))
+		_ = m._snprintf(v3, v4, i32(17910), v5+i32(176))
 		v1 = i32(0)
 	}
 l1:
@@ -19685,7 +19685,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(53152)))
+		store32(mem, uint32(v7), uint32(i32(53392)))
 		store32(mem, uint64(uint32(v7))+120, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -19792,7 +19792,7 @@ func (m *Module) _give_back(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(145)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.___assert_fail(i32(37776), i32(39023), i32(391), i32(31711))
+			m.___assert_fail(i32(37997), i32(39244), i32(391), i32(31883))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -20070,7 +20070,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(15562), i32(39023), i32(46), i32(30540))
+			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -20195,7 +20195,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.___assert_fail(i32(15562), i32(39023), i32(46), i32(30540))
+			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -20483,7 +20483,7 @@ l1:
 		t11 := int32(load32(mem, uint32(v1+i32(-96))))
 		v0 = t11
 		if v0 == 0 {
-			m.___assert_fail(i32(15562), i32(39023), i32(46), i32(30540))
+			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-128)
@@ -21059,7 +21059,7 @@ l23:
 		}
 		v6 = p50
 		if uint32(t51) < uint32(v6) {
-			m.___assert_fail(i32(15562), i32(39023), i32(46), i32(30540))
+			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
 			panic("unreachable")
 		}
 		t52 := v0
@@ -22091,7 +22091,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(47066), i32(39077), i32(102), i32(12295))
+			m.___assert_fail(i32(47246), i32(39298), i32(102), i32(12375))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -22143,7 +22143,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(10818), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(10898), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -22452,7 +22452,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(41530), i32(39077), i32(171), i32(31721))
+		m.___assert_fail(i32(41751), i32(39298), i32(171), i32(31893))
 		panic("unreachable")
 	}
 l0:
@@ -25590,15 +25590,15 @@ l1:
 		t32 := int32(load32(mem, uint64(uint32(v0))+4))
 		v6 = t32
 		t34 := v3 + i32(16)
-		p33 := i32(52021)
+		p33 := i32(52256)
 		if uint64(v8) < uint64(v9) {
-			p33 = i32(10219)
+			p33 = i32(10299)
 		}
 		store32(mem, uint32(t34), uint32(p33))
 		t35 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t35))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(17661), v3)
+		m._rlk_trace(v1, i32(17753), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+160] = byte(i32(0))
 		v4 = i64(-1)
@@ -25723,7 +25723,7 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		v1 = t15
 		t16 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t16+i32(1)))
-		m._rlk_trace(v1, i32(16233), v2)
+		m._rlk_trace(v1, i32(16325), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+152, uint64(i64(-1)))
 		{
@@ -26170,7 +26170,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m._snprintf(v6, i32(64), i32(18688), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(18780), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t17, v2)
@@ -26237,7 +26237,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m._snprintf(v5, i32(192), i32(18688), v3+i32(16))
+			_ = m._snprintf(v5, i32(192), i32(18780), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -26251,7 +26251,7 @@ l2:
 		v7 = t28
 		store32(mem, uint64(uint32(t29))+16, uint32(v7))
 		store32(mem, uint32(v3), uint32(v7+i32(1)))
-		_ = m._snprintf(v5, i32(192), i32(11442), v3)
+		_ = m._snprintf(v5, i32(192), i32(11522), v3)
 		mem = m.memory
 	}
 l8:
@@ -27946,7 +27946,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(15749), v2)
+	m._rlk_trace(v5, i32(15841), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -29631,7 +29631,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 	l4:
 		t26 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m._rlk_trace(v7, i32(11364), v2)
+		m._rlk_trace(v7, i32(11444), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -30609,7 +30609,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(38383), i32(39112), i32(200), i32(36033))
+		m.___assert_fail(i32(38604), i32(39333), i32(200), i32(36213))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -31413,7 +31413,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(47040), i32(39060), i32(133), i32(36018))
+			m.___assert_fail(i32(47220), i32(39281), i32(133), i32(36198))
 			panic("unreachable")
 		}
 		{
@@ -32002,7 +32002,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(11764), i32(0x9900), i32(286), i32(18769))
+			m.___assert_fail(i32(11844), i32(0x99dd), i32(286), i32(18861))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -32064,7 +32064,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m._rlk_trace(v6, i32(30550), v4+i32(32))
+			m._rlk_trace(v6, i32(30722), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -32106,7 +32106,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m._snprintf(v6, i32(192), i32(17574), v4+i32(16))
+				_ = m._snprintf(v6, i32(192), i32(17666), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -32128,7 +32128,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m._snprintf(v0+i32(648), i32(192), i32(17574), v4)
+			_ = m._snprintf(v0+i32(648), i32(192), i32(17666), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -32373,11 +32373,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(52021)
+			v5 = i32(52256)
 			goto l9
 		}
 	l8:
-		v5 = i32(51801)
+		v5 = i32(52036)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -32401,7 +32401,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(648)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(17847), v3)
+	m._rlk_trace(v10, i32(17939), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+10])
@@ -33005,7 +33005,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(18485), v2+i32(16))
+	m._rlk_trace(v3, i32(18577), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -33097,7 +33097,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v5, i32(192), i32(18688), v2)
+	_ = m._snprintf(v5, i32(192), i32(18780), v2)
 	mem = m.memory
 l6:
 	m._rlk_guard_lost(v3, v4)
@@ -33145,7 +33145,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(53160))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(53400))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -33282,7 +33282,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(53160))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(53400))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -33456,7 +33456,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53200))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53440))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -33504,7 +33504,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					t41 := int32(load32(mem, uint32(v11+i32(16))))
 					store32(mem, uint64(uint32(t40))+4, uint32(t41))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m._rlk_trace(v11, i32(15819), v2)
+					m._rlk_trace(v11, i32(15911), v2)
 					mem = m.memory
 					t42 := int32(load32(mem, uint32(v0)))
 					v5 = t42
@@ -33524,7 +33524,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53200))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53440))
 				mem = m.memory
 			}
 		l7:
@@ -33553,7 +33553,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(30573)
+			v2 = i32(30745)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -34240,21 +34240,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(11322)
+	p3 := i32(11402)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(18402), v3+i32(16))
+	m._rlk_trace(v4, i32(18494), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(52021)
+	p5 := i32(52256)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1032), i32(192), i32(18688), v3)
+	_ = m._snprintf(v0+i32(1032), i32(192), i32(18780), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -34935,7 +34935,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+208))
-			m._rlk_trace(t12, i32(32187), i32(0))
+			m._rlk_trace(t12, i32(32359), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -35810,7 +35810,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t17))+208, uint64(p18))
 				t19 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t19, i64(32))))
-				_ = m._snprintf(v7+i32(1032), i32(192), i32(17574), v5)
+				_ = m._snprintf(v7+i32(1032), i32(192), i32(17666), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -35822,7 +35822,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t23 := int32(load32(mem, uint64(uint32(v1))+208))
-				m._rlk_trace(t23, i32(32187), i32(0))
+				m._rlk_trace(t23, i32(32359), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -38401,7 +38401,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l16
 			}
-			t39 := int32(load32(mem, uint32(v6<<2+i32(53240))))
+			t39 := int32(load32(mem, uint32(v6<<2+i32(53480))))
 			v7 = t39
 		}
 	l16:
@@ -38411,7 +38411,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l17
 			}
-			t41 := int32(load32(mem, uint32(v6<<2+i32(53240))))
+			t41 := int32(load32(mem, uint32(v6<<2+i32(53480))))
 			v3 = t41
 		}
 	l17:
@@ -39693,7 +39693,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t43))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v5, i32(18382), v3)
+						m._rlk_trace(v5, i32(18474), v3)
 						mem = m.memory
 						t44 := int32(load32(mem, uint64(uint32(v1))+208))
 						v5 = t44
@@ -39966,7 +39966,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t103 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v4, i32(18585), v3+i32(16))
+						m._rlk_trace(v4, i32(18677), v3+i32(16))
 						mem = m.memory
 						{
 							t104 := int32(mem[uint64(uint32(v1))+220])
@@ -40078,7 +40078,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							m._rlk_timer_stop(t131+i32(96), v1+i32(40))
 							mem = m.memory
 							t132 := int32(load32(mem, uint64(uint32(v1))+208))
-							m._rlk_trace(t132, i32(12031), i32(0))
+							m._rlk_trace(t132, i32(12111), i32(0))
 							mem = m.memory
 							t133 := int32(load32(mem, uint64(uint32(v1))+216))
 							store32(mem, uint64(uint32(v2))+216, uint32(t133))
@@ -40880,12 +40880,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+208))
 	v3 = t8
 	t10 := v2
-	p9 := i32(11196)
+	p9 := i32(11276)
 	if v1 == i32(-8) {
-		p9 = i32(13691)
+		p9 = i32(13771)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(18393), v2)
+	m._rlk_trace(v3, i32(18485), v2)
 	mem = m.memory
 	{
 		{
@@ -41717,7 +41717,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(53256)))
+	store32(mem, uint32(v0), uint32(i32(53496)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(63)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -42103,7 +42103,7 @@ func (m *Module) fn444(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(53264), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(53504), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -42548,7 +42548,7 @@ func (m *Module) fn448(v0, v1 int32) {
 														if v14 != i32(14) {
 															goto l4
 														}
-														t18 := m._memcmp(v8+i32(160), i32(38095), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(38316), i32(14))
 														mem = m.memory
 														if t18 == 0 {
 															goto l3
@@ -43577,7 +43577,7 @@ func (m *Module) fn449(v0, v1, v2 int32) {
 			if t29 != i32(14) {
 				goto l5
 			}
-			t30 := m._memcmp(v4+i32(160), i32(38095), i32(14))
+			t30 := m._memcmp(v4+i32(160), i32(38316), i32(14))
 			mem = m.memory
 			if t30 == 0 {
 				return
@@ -44377,13 +44377,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(10986))])
+	t2 := int32(mem[uint32(v2+i32(11066))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(10986))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(10986))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(10986))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(11066))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
@@ -44400,39 +44400,39 @@ func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(10986), t1, i32(16))
+		t2 := m._memchr(i32(11066), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(10986), t3, i32(16))
+		t4 := m._memchr(i32(11066), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(10986), t5, i32(16))
+		t6 := m._memchr(i32(11066), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(10986), t7, i32(16))
+		t8 := m._memchr(i32(11066), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(10986))<<4 | (v3-i32(10986))<<8 | (v0 - i32(10986))))
-		v0 = v1 - i32(10986)
+		v5 = int64(uint32((v4-i32(11066))<<4 | (v3-i32(11066))<<8 | (v0 - i32(11066))))
+		v0 = v1 - i32(11066)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(10986)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(11066)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -44551,7 +44551,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(47076), i32(0x7ccc), i32(50), i32(0x77dd))
+			m.___assert_fail(i32(47256), i32(32120), i32(50), i32(30857))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -47467,7 +47467,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+160))
-			t4 := m._rlk_error(t3, i32(-1), i32(38670), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(38891), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -47483,7 +47483,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+160))
-			t6 := m._rlk_error(t5, i32(-1), i32(38873), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(39094), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -47493,12 +47493,12 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(29877)
+			v4 = i32(30049)
 			t7 := int32(mem[uint64(uint32(v5))+129])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(36219)
+			v4 = i32(36399)
 			t8 := int32(mem[uint64(uint32(v5))+152])
 			if t8 != 0 {
 				goto l5
@@ -47515,7 +47515,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(41638)
+			v4 = i32(41859)
 			goto l5
 		}
 	l6:
@@ -47569,7 +47569,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(36356)
+				v4 = i32(36536)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -47641,10 +47641,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(17315)
+						v10 = i32(17407)
 						goto l19
 					l18:
-						v10 = i32(30755)
+						v10 = i32(30927)
 						t36 := int32(load32(mem, uint64(uint32(v5))+132))
 						if t36 != 0 {
 							goto l17
@@ -47652,7 +47652,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+152])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(38103)
+							p38 = i32(38324)
 						}
 						v10 = p38
 					}
@@ -47686,7 +47686,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 					l22:
 						store32(mem, uint64(uint32(v5))+100, uint32(v11))
 						store32(mem, uint64(uint32(v5))+96, uint32(i32(65536)))
-						t42 := m._rlk_error(v13, i32(-1), i32(11003), v5+i32(96))
+						t42 := m._rlk_error(v13, i32(-1), i32(11083), v5+i32(96))
 						mem = m.memory
 						v4 = t42
 						goto l20
@@ -47710,7 +47710,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+160))
-						t44 := m._rlk_error(t43, i32(-11), i32(35810), v5+i32(64))
+						t44 := m._rlk_error(t43, i32(-11), i32(35990), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -47733,7 +47733,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+80, uint32(i32(2)))
 						t48 := int32(load32(mem, uint64(uint32(v5))+160))
-						t49 := m._rlk_error(t48, i32(-1), i32(15921), v5+i32(80))
+						t49 := m._rlk_error(t48, i32(-1), i32(16013), v5+i32(80))
 						mem = m.memory
 						v4 = t49
 						goto l26
@@ -48062,10 +48062,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l52
 										}
-										v12 = i32(36284)
+										v12 = i32(36464)
 										t116 := int32(load32(mem, uint64(uint32(v5))+344))
 										v10 = t116 + v4
-										t117 := m._memcmp(v10+i32(-6), i32(36284), i32(6))
+										t117 := m._memcmp(v10+i32(-6), i32(36464), i32(6))
 										mem = m.memory
 										if t117 == 0 {
 											goto l53
@@ -48081,10 +48081,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 												if t119 != i64(8318822943511900730) {
 													goto l52
 												}
-												v12 = i32(15494)
+												v12 = i32(15586)
 												goto l53
 											}
-											v12 = i32(30531)
+											v12 = i32(30703)
 											goto l53
 										}
 									}
@@ -48098,7 +48098,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l53:
 								store32(mem, uint64(uint32(v5))+48, uint32(v12))
-								t121 := m._rlk_error(v13, i32(-1), i32(29797), v5+i32(48))
+								t121 := m._rlk_error(v13, i32(-1), i32(29969), v5+i32(48))
 								mem = m.memory
 								v4 = t121
 								if v4 != 0 {
@@ -48190,7 +48190,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				store64(mem, uint64(uint32(v11))+16, uint64(t143))
 				t144 := int32(load32(mem, uint64(uint32(v5))+148))
 				store32(mem, uint64(uint32(v11))+64, uint32(t144))
-				m._rlk_lock_init(v11+i32(80), v1+i32(272), v9, v5+i32(312), i32(53276))
+				m._rlk_lock_init(v11+i32(80), v1+i32(272), v9, v5+i32(312), i32(53516))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v11))
 				v4 = i32(0)
@@ -48198,13 +48198,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(41611)
+			p24 := i32(41832)
 			if v0 != 0 {
-				p24 = i32(42473)
+				p24 = i32(42694)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+160))
-			t27 := m._rlk_error(t26, i32(-1), i32(18688), v5+i32(32))
+			t27 := m._rlk_error(t26, i32(-1), i32(18780), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -48212,7 +48212,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t145 := int32(load32(mem, uint64(uint32(v5))+160))
-		t146 := m._rlk_error(t145, i32(-1), i32(18688), v5+i32(16))
+		t146 := m._rlk_error(t145, i32(-1), i32(18780), v5+i32(16))
 		v4 = t146
 	}
 l0:
@@ -48315,7 +48315,7 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.___assert_fail(i32(51497), i32(39096), i32(657), i32(36047))
+			m.___assert_fail(i32(51732), i32(0x9995), i32(657), i32(36227))
 			panic("unreachable")
 		}
 		{
@@ -48394,7 +48394,7 @@ l7:
 	m._rlk_lock_free(v0 + i32(80))
 	return
 l4:
-	m.___assert_fail(i32(51266), i32(39096), i32(658), i32(36047))
+	m.___assert_fail(i32(51501), i32(0x9995), i32(658), i32(36227))
 	panic("unreachable")
 }
 func (m *Module) _tell(v0, v1, v2 int32) {
@@ -48693,7 +48693,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+84))
-		t4 := m._rlk_error(t3, i32(-1), i32(41622), i32(0))
+		t4 := m._rlk_error(t3, i32(-1), i32(41843), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -48709,7 +48709,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m._rlk_error(v5, i32(-1), i32(42473), i32(0))
+				t6 := m._rlk_error(v5, i32(-1), i32(42694), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -48730,7 +48730,7 @@ l1:
 					p7 = v3
 				}
 				store32(mem, uint64(uint32(t8))+20, uint32(p7))
-				t9 := m._rlk_error(v5, i32(-1), i32(11003), v6+i32(16))
+				t9 := m._rlk_error(v5, i32(-1), i32(11083), v6+i32(16))
 				mem = m.memory
 				v5 = t9
 				goto l4
@@ -48742,7 +48742,7 @@ l1:
 				}
 				store32(mem, uint64(uint32(v6))+36, uint32(v4))
 				store32(mem, uint64(uint32(v6))+32, uint32(i32(64)))
-				t10 := m._rlk_error(v5, i32(-1), i32(11083), v6+i32(32))
+				t10 := m._rlk_error(v5, i32(-1), i32(11163), v6+i32(32))
 				mem = m.memory
 				v5 = t10
 				goto l4
@@ -48805,7 +48805,7 @@ l1:
 			store64(mem, uint64(uint32(v8))+4, uint64(t21))
 			t22 := int32(load32(mem, uint32(v1+i32(128))))
 			store32(mem, uint32(v8+i32(12)), uint32(t22))
-			m._rlk_slots_init(v8+i32(80), v1+i32(272), i32(53284), v8+i32(204), v4)
+			m._rlk_slots_init(v8+i32(80), v1+i32(272), i32(53524), v8+i32(204), v4)
 			mem = m.memory
 			t23 := int32(load32(mem, uint64(uint32(v6))+68))
 			store32(mem, uint64(uint32(v8))+40, uint32(t23))
@@ -48852,7 +48852,7 @@ l1:
 			l14:
 				{
 					store32(mem, uint32(v6), uint32(v4+i32(-1)))
-					t37 := m._snprintf(v9, i32(4), i32(11079), v6)
+					t37 := m._snprintf(v9, i32(4), i32(11159), v6)
 					mem = m.memory
 					v5 = t37
 					store32(mem, uint64(uint32(v6))+148, uint32(v2+i32(-4)))
@@ -49126,7 +49126,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 		}
 		t0 := int32(mem[uint64(uint32(v0))+65])
 		if t0 != 0 {
-			m.___assert_fail(i32(51548), i32(39147), i32(351), i32(36065))
+			m.___assert_fail(i32(51783), i32(39368), i32(351), i32(36245))
 			panic("unreachable")
 		}
 		{
@@ -49206,7 +49206,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 	}
 	return
 l4:
-	m.___assert_fail(i32(51345), i32(39147), i32(352), i32(36065))
+	m.___assert_fail(i32(51580), i32(39368), i32(352), i32(36245))
 	panic("unreachable")
 }
 func (m *Module) _redlock_semaphore_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -49858,7 +49858,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(3804), v3, i32(10720), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(3804), v3, i32(10800), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(3800))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -49881,11 +49881,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(11048), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(11128), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		m._rlk_restart_guard_run_script(v0, i32(83), i32(26125), v1+i32(24), i32(2))
+		m._rlk_restart_guard_run_script(v0, i32(83), i32(26297), v1+i32(24), i32(2))
 	}
 l1:
 	m.___stack_pointer = v1 + i32(96)
@@ -49990,7 +49990,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(11048), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(11128), v1+i32(16))
 				mem = m.memory
 				t20 := int64(load32(mem, uint64(uint32(v6))+8))
 				t21 := v1
@@ -49998,11 +49998,11 @@ func (m *Module) _decide(v0 int32) {
 				t22 := int64(load32(mem, uint32(v6+i32(12))))
 				t23 := int64(uint64(t22*v9+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t21), uint64(v9*i64(1000)+t23+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(11048), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(11128), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
-				m._rlk_restart_guard_run_script(v7, i32(83), i32(26125), v1+i32(40), i32(2))
+				m._rlk_restart_guard_run_script(v7, i32(83), i32(26297), v1+i32(40), i32(2))
 				mem = m.memory
 				goto l3
 			}
@@ -50010,7 +50010,7 @@ func (m *Module) _decide(v0 int32) {
 			t25 := int32(load32(mem, uint64(uint32(v5))+4))
 			t26 := int32(load32(mem, uint64(uint32(t25))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t26+i32(1)))
-			m._rlk_node_error_set(v7+i32(3804), i32(1), i32(10548), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(3804), i32(1), i32(10628), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -50045,7 +50045,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(13823))
+				m._refused(v0, v1, i32(13903))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -50062,7 +50062,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(10982))
+					t8 := m._strcmp(t7, i32(11062))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
@@ -50074,16 +50074,16 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					t11 := int32(load32(mem, uint64(uint32(v4))+300))
 					t12 := v3
 					v4 = t11
-					t13 := m._strstr(v4, i32(30470))
+					t13 := m._strstr(v4, i32(30642))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(47095)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(47095)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(53296)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(41668)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(47275)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(47275)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(53536)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(41889)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -50120,12 +50120,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m._strcmp(t26, i32(37830))
+					t27 := m._strcmp(t26, i32(38051))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(37990), i32(0))
+					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(38211), i32(0))
 					mem = m.memory
 					mem[uint32(v0+i32(3800))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -50144,7 +50144,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t32 := int32(load32(mem, uint64(uint32(v4))+28))
-				t33 := m._strcmp(t32, i32(16260))
+				t33 := m._strcmp(t32, i32(16352))
 				mem = m.memory
 				if t33 != 0 {
 					goto l2
@@ -50179,7 +50179,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m._strstr(t3, i32(37106))
+		t4 := m._strstr(t3, i32(37327))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -50187,7 +50187,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(17535), v3)
+		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(17627), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -50221,7 +50221,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(13934))
+				m._refused(v0, v1, i32(14026))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -50241,7 +50241,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(41668))
+		m._rlk_link_unexpected(v0, i32(41889))
 		mem = m.memory
 		goto l0
 	l4:
@@ -50263,7 +50263,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m._strcmp(v4, i32(47095))
+			t10 := m._strcmp(v4, i32(47275))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -50282,16 +50282,16 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v5))+300))
 		t15 := v3
 		v5 = t14
-		t16 := m._strstr(v5, i32(30470))
+		t16 := m._strstr(v5, i32(30642))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(47095)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(53296)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(41668)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(47275)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(53536)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(41889)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m._strlen(v4)
@@ -50333,7 +50333,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(3804), i32(1), i32(10651), v2)
+	m._rlk_node_error_set(v0+i32(3804), i32(1), i32(10731), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3800))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -50378,7 +50378,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 					}
 					store32(mem, uint64(uint32(v1))+4, uint32(v3))
 					store32(mem, uint32(v1), uint32(i32(63)))
-					_ = m._snprintf(v0+i32(2710), i32(64), i32(17574), v1)
+					_ = m._snprintf(v0+i32(2710), i32(64), i32(17666), v1)
 					mem = m.memory
 					goto l1
 				}
@@ -50481,7 +50481,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 			v4 = t33
 			store32(mem, uint64(uint32(v1))+36, uint32(v3))
 			store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-			m._rlk_trace(v2, i32(15103), v1+i32(32))
+			m._rlk_trace(v2, i32(15195), v1+i32(32))
 			mem = m.memory
 			mem[uint64(uint32(v0))+2709] = byte(i32(1))
 			store32(mem, uint64(uint32(v0))+3740, uint32(i32(0)))
@@ -50493,7 +50493,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 	l8:
 		store32(mem, uint64(uint32(v0))+3740, uint32(v4))
 		store32(mem, uint64(uint32(v1))+16, uint32(v3))
-		m._rlk_node_error_set(v2, i32(7), i32(18515), v1+i32(16))
+		m._rlk_node_error_set(v2, i32(7), i32(18607), v1+i32(16))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+5616))
 		m._rlk_link_fail(v0, t34, v0+i32(5620))
@@ -50581,7 +50581,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(18688), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(18780), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -50608,7 +50608,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(15103), v2+i32(16))
+			m._rlk_trace(v1, i32(15195), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(2709))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(3740)), uint32(i32(0)))
@@ -50617,7 +50617,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(3740)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(5616), i32(7), i32(18515), v2)
+		m._rlk_node_error_set(v0+i32(5616), i32(7), i32(18607), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+5616))
 		m._rlk_link_fail(v0, t12, v0+i32(5620))
@@ -50657,7 +50657,7 @@ func (m *Module) _connect_to_next(v0 int32) {
 l0:
 	mem[uint32(v0+i32(3744))] = byte(v1)
 	{
-		t5 := m._rlk_dial(v0, i32(53976), v0+i32(1960), v0+i32(5616))
+		t5 := m._rlk_dial(v0, i32(54216), v0+i32(1960), v0+i32(5616))
 		mem = m.memory
 		v1 = t5
 		if v1 != 0 {
@@ -50859,9 +50859,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				v0 = t7
 				t8 := int32(load32(mem, uint64(uint32(v4))+4))
 				v4 = t8
-				store32(mem, uint64(uint32(v2))+20, uint32(i32(13781)))
+				store32(mem, uint64(uint32(v2))+20, uint32(i32(13861)))
 				store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-				m._rlk_trace(v0, i32(15103), v2+i32(16))
+				m._rlk_trace(v0, i32(15195), v2+i32(16))
 				mem = m.memory
 				mem[uint64(uint32(v3))+2709] = byte(i32(1))
 				store32(mem, uint64(uint32(v3))+3740, uint32(i32(0)))
@@ -50871,8 +50871,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 			}
 		l2:
 			store32(mem, uint64(uint32(v3))+3740, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(13781)))
-			m._rlk_node_error_set(v3+i32(5616), i32(7), i32(18515), v2)
+			store32(mem, uint32(v2), uint32(i32(13861)))
+			m._rlk_node_error_set(v3+i32(5616), i32(7), i32(18607), v2)
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v3))+5616))
 			m._rlk_link_fail(v3, t9, v3+i32(5620))
@@ -50890,7 +50890,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				if t10 == 0 {
 					goto l4
 				}
-				m._rlk_node_error_set(v3+i32(5616), i32(1), i32(32821), i32(0))
+				m._rlk_node_error_set(v3+i32(5616), i32(1), i32(33001), i32(0))
 				mem = m.memory
 				goto l5
 			}
@@ -50946,7 +50946,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(53988))
+	m._rlk_link_lost(v0, i32(54228))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -51035,7 +51035,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -51046,14 +51046,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(30374)
+			v4 = i32(30546)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -51090,14 +51090,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(54192)
+			v4 = i32(54432)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -51109,15 +51109,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(11117)
+			v4 = i32(11197)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(52021)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(52021)))
+			store32(mem, uint32(v0), uint32(i32(52256)))
 		l16:
 			v7 = i32(0)
 			{
@@ -51163,7 +51163,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(36504)
+					v4 = i32(36725)
 					goto l9
 				}
 			l15:
@@ -51184,7 +51184,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(9821)
+				v4 = i32(9901)
 				goto l9
 			}
 		l17:
@@ -51198,7 +51198,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(54192)
+				p29 = i32(54432)
 			}
 			v4 = p29
 		}
@@ -51285,7 +51285,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(52021)
+		p1 := i32(52256)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -51458,8 +51458,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(52021)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(52021)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(52256)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -51467,17 +51467,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+33187))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+33367))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+33179))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+33359))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+33171))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+33351))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+33163))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+33343))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+33155))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+33335))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+33147))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+33327))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -51491,11 +51491,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+51774])
+		t14 := int32(mem[uint64(uint32(i32(0)))+52009])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+51766))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+52001))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+51758))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+51993))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -51541,7 +51541,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(18478), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(18570), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -51643,7 +51643,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(36581)
+						v7 = i32(36802)
 						if v4 == 0 {
 							goto l2
 						}
@@ -51681,7 +51681,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(34936)
+					v7 = i32(35116)
 					if v4 == 0 {
 						goto l2
 					}
@@ -51707,7 +51707,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(18543), v2)
+		m._rlk_node_error_set(v1, t12, i32(18635), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -51827,7 +51827,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(42093))
+			t4 := m._rlk_wire_is_error(v1, i32(42314))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -51860,7 +51860,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(41681))
+				t7 := m._strcmp(t6, i32(41902))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -51868,7 +51868,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -51925,14 +51925,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -51973,7 +51973,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -51996,7 +51996,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -52072,7 +52072,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -52081,7 +52081,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -52095,7 +52095,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t44 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p45 int32
-		if t44 != i32(54272) {
+		if t44 != i32(54512) {
 			p45 = 1
 		}
 		v1 = p45
@@ -52136,7 +52136,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -52189,7 +52189,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -52208,13 +52208,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54304)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(54544)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -52231,7 +52231,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -52400,7 +52400,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l9
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 							v0 = i32(6)
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l9
@@ -52438,7 +52438,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l13
 						}
 						t17 := int32(load32(mem, uint64(uint32(v1))+28))
-						t18 := m._strcmp(t17, i32(41681))
+						t18 := m._strcmp(t17, i32(41902))
 						mem = m.memory
 						if t18 != 0 {
 							goto l13
@@ -52454,7 +52454,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 					}
 				l13:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(54272)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
 					v0 = i32(6)
 					store32(mem, uint32(v2), uint32(i32(6)))
 					v1 = i32(0)
@@ -52482,13 +52482,13 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m._rlk_wire_is_error(v0, i32(40906))
+		t5 := m._rlk_wire_is_error(v0, i32(41127))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m._strstr(v0, i32(51073))
+		t6 := m._strstr(v0, i32(51308))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -52554,7 +52554,7 @@ l1:
 			goto l5
 		}
 		v6 = i32(0)
-		m._rlk_node_error_set(v3, i32(1), i32(9896), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(9976), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -52569,7 +52569,7 @@ l1:
 			mem = m.memory
 			v2 = t9
 			store32(mem, uint32(v4), uint32(v0))
-			m._rlk_node_error_set(v3, v2, i32(18688), v4)
+			m._rlk_node_error_set(v3, v2, i32(18780), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -52595,7 +52595,7 @@ l1:
 			goto l4
 		}
 	l7:
-		m._rlk_node_error_set(v3, i32(1), i32(9896), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(9976), i32(0))
 	}
 l3:
 	m._redisAsyncFree(v5)
@@ -52624,7 +52624,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 					goto l2
 				}
 			l1:
-				t2 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+				t2 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 				t3 := m._strerror(t2)
 				mem = m.memory
 				v2 = t3
@@ -52634,7 +52634,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t4
 			store32(mem, uint64(uint32(v5))+16, uint32(v2))
-			m._rlk_node_error_set(v4, v1, i32(18688), v5+i32(16))
+			m._rlk_node_error_set(v4, v1, i32(18780), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -52655,7 +52655,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			t9 := int32(load32(mem, uint64(uint32(t8))+40))
 			v2 = t9
 			store32(mem, uint32(v5), uint32(v5+i32(32)))
-			m._rlk_trace(v2, i32(18601), v5)
+			m._rlk_trace(v2, i32(18693), v5)
 			mem = m.memory
 		}
 	l5:
@@ -52681,8 +52681,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(43333)))
-	store32(mem, uint32(v2), uint32(i32(40581)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(43513)))
+	store32(mem, uint32(v2), uint32(i32(40802)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -52690,12 +52690,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(41711)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(41932)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(12287)
+		p5 := i32(12367)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -52706,7 +52706,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(42108)))
+	store32(mem, uint32(v2), uint32(i32(42329)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -52717,7 +52717,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(41711)))
+			store32(mem, uint32(v1), uint32(i32(41932)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -52748,7 +52748,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(54368)
+		v0 = i32(54608)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -52766,7 +52766,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 			}
 			v0 = v0 + i32(4)
 			var p6 int32
-			if uint32(v3) < uint32(i32(3)) {
+			if uint32(v3) < uint32(i32(4)) {
 				p6 = 1
 			}
 			v4 = p6
@@ -52792,14 +52792,14 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		v7 = v1 + i32(8)
-		p3 := i32(37849)
+		p3 := i32(38070)
 		if v6 != 0 {
 			p3 = v7
 		}
 		v2 = p3
 		t4 := m._strlen(v2)
 		m._rlk_server_text(v0, v5+i32(16), i32(192), v2, t4)
-		v2 = i32(52021)
+		v2 = i32(52256)
 		t5 := m._rlk_node_error_classify(v5 + i32(16))
 		v6 = t5
 		{
@@ -52819,18 +52819,18 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t8 != i32(4) {
 					goto l2
 				}
-				t9 := m._strstr(v7, i32(42984))
+				t9 := m._strstr(v7, i32(43246))
 				if t9 == 0 {
 					goto l1
 				}
 			}
 		l2:
-			v2 = i32(47202)
+			v2 = i32(47382)
 		}
 	l1:
 		store32(m.memory, uint64(uint32(v5))+4, uint32(v2))
 		store32(m.memory, uint32(v5), uint32(v5+i32(16)))
-		m._rlk_node_error_set(v4, v6, i32(17863), v5)
+		m._rlk_node_error_set(v4, v6, i32(17955), v5)
 	}
 l0:
 	m.___stack_pointer = v5 + i32(208)
@@ -52844,11 +52844,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(11523), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(11603), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(32075), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(32247), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -52914,7 +52914,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(54468))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(54724))))
 			return t2
 		}
 	l0:
@@ -52929,7 +52929,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(54488))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(54744))))
 			return t5
 		}
 	l2:
@@ -53451,7 +53451,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(40079)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(40300)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -53537,13 +53537,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(41668)
+				p6 := i32(41889)
 				if v5 != 0 {
-					p6 = i32(42375)
+					p6 = i32(42596)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(55072) + v4<<3
+				v6 = i32(55328) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -53777,9 +53777,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(47095)
+					p54 := i32(47275)
 					if t53 == i32(2) {
-						p54 = i32(45140)
+						p54 = i32(45320)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -53806,25 +53806,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(42048)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(42269)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(39787)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(40008)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(42098)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(31606)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(42319)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(31778)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(40061)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(40282)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(40932)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(41153)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -53834,15 +53834,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(39576)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(39573)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(39797)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(39794)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(40068)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(40289)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -53934,7 +53934,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(31567), i32(39184), i32(489), i32(36208))
+			m.___assert_fail(i32(31739), i32(39405), i32(489), i32(36388))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -53952,13 +53952,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(41668)
+				p191 := i32(41889)
 				if v5 != 0 {
-					p191 = i32(42375)
+					p191 = i32(42596)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(55072) + v4<<3
+				v10 = i32(55328) + v4<<3
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -53970,7 +53970,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(43333)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(43513)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -53978,7 +53978,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(45140)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(45320)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -53987,7 +53987,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(31613)
+				v10 = i32(31785)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -53999,13 +53999,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(41668)
+			p79 := i32(41889)
 			if v5 != 0 {
-				p79 = i32(42375)
+				p79 = i32(42596)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(55072) + v4<<3
+			v6 = i32(55328) + v4<<3
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -54016,7 +54016,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(15494)
+			v6 = i32(15586)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -54026,7 +54026,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(34747)
+				v6 = i32(34927)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -54034,7 +54034,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(36284)
+					p87 = i32(36464)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -54444,13 +54444,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(47095)
+									p166 := i32(47275)
 									if v10 == i32(3) {
-										p166 = i32(43333)
+										p166 = i32(43513)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(45140)
+										p167 = i32(45320)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -54485,9 +54485,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(47095)
+							p156 := i32(47275)
 							if v13 == i32(2) {
-								p156 = i32(45140)
+								p156 = i32(45320)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -54621,19 +54621,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(40068)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(40289)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(31613)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(31785)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(39576)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(39797)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(45140)
+		v10 = i32(45320)
 		v13 = i32(2)
-		v6 = i32(39573)
+		v6 = i32(39794)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -54728,40 +54728,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(54448))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(54704))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54448))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54704))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54448))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54448))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54448))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54448))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54448))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54448))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(54448))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(54704))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54448))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54704))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54448))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54448))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54448))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54448))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54448))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54448))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54704))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -54868,21 +54868,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+54408))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+54664))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+54400))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+54656))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+54392))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+54648))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+54384))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+54640))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+54440))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+54696))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+54432))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+54688))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+54424))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+54680))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+54416))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+54672))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -54915,15 +54915,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(39573)))
-			v6 = i32(39576)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(39576)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(39794)))
+			v6 = i32(39797)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(39797)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(40548)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(40548)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(39573)))
+			v6 = i32(40769)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(40769)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(39794)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -54937,9 +54937,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(40548)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(40548)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(40090)))
+			v6 = i32(40769)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(40769)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(40311)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -54947,7 +54947,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(11114), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(11194), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -54956,7 +54956,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(40079)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(40300)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -55080,7 +55080,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(14501)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(14593)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -55093,7 +55093,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(32026)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(32198)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -55745,7 +55745,7 @@ l0:
 											if uint32(v5) < uint32(i32(5)) {
 												goto l3
 											}
-											t13 := m._memcmp(v8, i32(52013), i32(5))
+											t13 := m._memcmp(v8, i32(52248), i32(5))
 											mem = m.memory
 											if t13 != 0 {
 												goto l3
@@ -55753,10 +55753,10 @@ l0:
 											v5 = i32(5)
 											store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 											store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-											t14 := int32(mem[uint64(uint32(i32(0)))+41683])
+											t14 := int32(mem[uint64(uint32(i32(0)))+41904])
 											mem[uint32(v0+i32(178))] = byte(t14)
 											v8 = v0 + i32(176)
-											t15 := int32(load16(mem, uint64(uint32(i32(0)))+41681))
+											t15 := int32(load16(mem, uint64(uint32(i32(0)))+41902))
 											store16(mem, uint32(v8), uint16(t15))
 											store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 											store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -55900,7 +55900,7 @@ l0:
 								mem = m.memory
 								v7 = t45
 								if v7 == 0 {
-									store32(mem, uint32(v0+i32(68)), uint32(i32(9896)))
+									store32(mem, uint32(v0+i32(68)), uint32(i32(9976)))
 									goto l15
 								}
 								store32(mem, uint64(uint32(v6))+132, uint32(v7))
@@ -55925,7 +55925,7 @@ l0:
 					l11:
 						t49 := int32(load32(mem, uint64(uint32(v6))+176))
 						t50 := int32(load32(mem, uint32(t49)))
-						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(54512), i32(28))
+						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(54768), i32(28))
 						mem = m.memory
 						t52 := v3
 						v7 = t51
@@ -55970,7 +55970,7 @@ l0:
 							if t60 == 0 {
 								goto l19
 							}
-							v5 = i32(11490)
+							v5 = i32(11570)
 							if v6 == i32(12) {
 								goto l20
 							}
@@ -56014,11 +56014,11 @@ l0:
 							if v6 == i32(6) {
 								goto l21
 							}
-							p74 := i32(11778)
+							p74 := i32(11858)
 							if v6 == i32(12) {
-								p74 = i32(11490)
+								p74 = i32(11570)
 							}
-							p75 := i32(11490)
+							p75 := i32(11570)
 							if v5 != 0 {
 								p75 = p74
 							}
@@ -56032,7 +56032,7 @@ l0:
 				l20:
 					store32(mem, uint32(v3), uint32(v5))
 					v6 = v0 + i32(568)
-					_ = m._snprintf(v6, i32(128), i32(18688), v3)
+					_ = m._snprintf(v6, i32(128), i32(18780), v3)
 					mem = m.memory
 					t78 := int32(load32(mem, uint64(uint32(v3))+12))
 					m._rlk_slots_free(t78)
@@ -56090,7 +56090,7 @@ l0:
 	l22:
 		p90 := i32(0)
 		if uint32(v7) > uint32(v6) {
-			p90 = i32(32026)
+			p90 = i32(32198)
 		}
 		v6 = p90
 	}
@@ -56409,7 +56409,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(64392))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -56675,7 +56675,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(18688), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(18780), v1)
 				mem = m.memory
 			}
 		l7:
@@ -57242,7 +57242,7 @@ l1:
 			v5 = t26
 			store32(mem, uint64(uint32(v5))+4, uint32(i32(4)))
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(18688), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(18780), v1)
 			mem = m.memory
 			t28 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t28)
@@ -57464,7 +57464,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(64)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(40932)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(41153)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -57485,7 +57485,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(42098)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(42319)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -57512,11 +57512,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(55072)))+128))
+	t1 := int32(load32(mem, uint64(uint32(i32(55328)))+128))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(41668)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(41889)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -57552,7 +57552,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(38898), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(39119), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -57638,12 +57638,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(32164))
+		t7 := m._strcmp(v1, i32(32336))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(33184))
+		t8 := m._strcmp(v1, i32(33364))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -57731,7 +57731,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(5616), v1, i32(18688), v3)
+	m._rlk_node_error_set(v0+i32(5616), v1, i32(18780), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57801,11 +57801,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(5620) == i32(32116) {
+		if v0+i32(5620) == i32(32288) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(32116)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18688), v3)
+		store32(mem, uint32(v3), uint32(i32(32288)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57850,11 +57850,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(5620) == i32(32116) {
+		if v0+i32(5620) == i32(32288) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(32116)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18688), v5)
+		store32(mem, uint32(v5), uint32(i32(32288)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57905,7 +57905,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(18688), v2)
+		m._rlk_node_error_set(v1, t1, i32(18780), v2)
 		mem = m.memory
 	}
 l0:
@@ -57922,7 +57922,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(5616), i32(10), i32(18084), v2)
+	m._rlk_node_error_set(v0+i32(5616), i32(10), i32(18176), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -57977,12 +57977,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m._rlk_wire_is_error(v5, i32(40906))
+					t7 := m._rlk_wire_is_error(v5, i32(41127))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m._strstr(v5, i32(51155))
+					t8 := m._strstr(v5, i32(51390))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -57992,7 +57992,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m._rlk_wire_is_error(t9, i32(40042))
+				t10 := m._rlk_wire_is_error(t9, i32(40263))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -58072,11 +58072,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l9:
-					if v4+i32(5620) == i32(32116) {
+					if v4+i32(5620) == i32(32288) {
 						goto l10
 					}
-					store32(mem, uint32(v3), uint32(i32(32116)))
-					m._rlk_node_error_set(v4+i32(5616), i32(1), i32(18688), v3)
+					store32(mem, uint32(v3), uint32(i32(32288)))
+					m._rlk_node_error_set(v4+i32(5616), i32(1), i32(18780), v3)
 					mem = m.memory
 				l10:
 					mem[uint64(uint32(v4))+3784] = byte(i32(1))
@@ -58243,7 +58243,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p75 = i32(1)
 					}
-					m._rlk_node_error_set(t76, p75, i32(18688), v3+i32(32))
+					m._rlk_node_error_set(t76, p75, i32(18780), v3+i32(32))
 					mem = m.memory
 				}
 			l21:
@@ -58351,10 +58351,10 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t104+i32(96), v4+i32(3752))
 			mem = m.memory
 			t105 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_error_codes_add(v4+i32(5812), t105, i32(54544))
+			m._rlk_error_codes_add(v4+i32(5812), t105, i32(54800))
 			mem = m.memory
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t106, i32(54548))
+			m._rlk_node_down(t106, i32(54804))
 			mem = m.memory
 			goto l0
 		}
@@ -58366,22 +58366,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t108 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t108
-			t109 := m._rlk_wire_is_error(v2, i32(39564))
+			t109 := m._rlk_wire_is_error(v2, i32(39785))
 			mem = m.memory
 			if t109 != 0 {
 				goto l27
 			}
-			t110 := m._rlk_wire_is_error(v2, i32(42053))
+			t110 := m._rlk_wire_is_error(v2, i32(42274))
 			mem = m.memory
 			if t110 != 0 {
 				goto l27
 			}
-			t111 := m._rlk_wire_is_error(v2, i32(40680))
+			t111 := m._rlk_wire_is_error(v2, i32(40901))
 			mem = m.memory
 			if t111 != 0 {
 				goto l27
 			}
-			t112 := m._rlk_wire_is_error(v2, i32(42273))
+			t112 := m._rlk_wire_is_error(v2, i32(42494))
 			mem = m.memory
 			if t112 != 0 {
 				goto l27
@@ -58390,12 +58390,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v0 = t113
 			{
 				{
-					t114 := m._rlk_wire_is_error(v2, i32(42160))
+					t114 := m._rlk_wire_is_error(v2, i32(42381))
 					mem = m.memory
 					if t114 != 0 {
 						goto l28
 					}
-					t115 := m._rlk_wire_is_error(v2, i32(40668))
+					t115 := m._rlk_wire_is_error(v2, i32(40889))
 					mem = m.memory
 					if t115 == 0 {
 						goto l29
@@ -58451,7 +58451,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t131 != 0 {
 				goto l0
 			}
-			t132 := m._forbids(v2, i32(51073))
+			t132 := m._forbids(v2, i32(51308))
 			mem = m.memory
 			if t132 == 0 {
 				goto l0
@@ -58472,7 +58472,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l32
 			}
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			m._rlk_node_error_set(v4+i32(5616), v2, i32(18688), v3+i32(16))
+			m._rlk_node_error_set(v4+i32(5616), v2, i32(18780), v3+i32(16))
 			mem = m.memory
 		}
 	l32:
@@ -58488,7 +58488,7 @@ func (m *Module) _forbids(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(40906))
+		t0 := m._rlk_wire_is_error(v0, i32(41127))
 		if t0 == 0 {
 			goto l0
 		}
@@ -58651,11 +58651,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(5620) == i32(32116) {
+		if v0+i32(5620) == i32(32288) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(32116)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18688), v2)
+		store32(mem, uint32(v2), uint32(i32(32288)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -58760,7 +58760,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m._rlk_dial(v3, i32(54740), v0+i32(8), v2+i32(8))
+			t2 := m._rlk_dial(v3, i32(54996), v0+i32(8), v2+i32(8))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -58882,7 +58882,7 @@ func (m *Module) fn630(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(113), i32(0), i32(54752), i32(14))
+		t1 := m._rlk_io_command(v0, i32(113), i32(0), i32(55008), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -58922,13 +58922,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(41684))
+				t3 := m._rlk_wire_is_error(t2, i32(41905))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(40906))
+				t5 := m._rlk_wire_is_error(t4, i32(41127))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -58993,7 +58993,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(12287))
+			t7 := m._strcmp(v4, i32(12367))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -59033,7 +59033,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(40581))
+				m._rlk_link_unexpected(v0, i32(40802))
 				goto l0
 			case 0, 4:
 				{
@@ -59092,38 +59092,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(11114), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(11194), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(40083)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(40304)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(117), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(28894)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(40663)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(29066)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(40884)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(9917)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(40663)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(9997)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(40884)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(30490)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(40663)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(30662)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(40884)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(36272)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(40663)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(36452)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(40884)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(15068)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(40663)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(15160)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(40884)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(35101)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(48265)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(40079)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(42069)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(35281)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(48445)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(40300)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(42290)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -59146,7 +59146,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(41711))
+			m._rlk_link_unexpected(v0, i32(41932))
 			return
 		}
 	l1:
@@ -59177,7 +59177,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(40083))
+			m._rlk_link_unexpected(v0, i32(40304))
 			return
 		}
 	l1:
@@ -59186,7 +59186,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 				goto l2
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._strstr(t2, i32(37133))
+			t3 := m._strstr(t2, i32(37354))
 			if t3 == 0 {
 				goto l3
 			}
@@ -59212,7 +59212,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(40663))
+				m._rlk_link_unexpected(v0, i32(40884))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -59248,7 +59248,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(40072))
+				m._rlk_link_unexpected(v0, i32(40293))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -59299,7 +59299,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				goto l0
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(16061), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(33), i32(16153), i32(0))
 			mem = m.memory
 			goto l2
 		}
@@ -59340,7 +59340,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l5:
-			m._rlk_link_fail(v0, i32(7), i32(15169))
+			m._rlk_link_fail(v0, i32(7), i32(15261))
 			mem = m.memory
 			goto l0
 		}
@@ -59369,7 +59369,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t18
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(28647), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(28819), v1+i32(32))
 				mem = m.memory
 				goto l6
 			}
@@ -59386,7 +59386,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t21
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(18637), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(18729), v1+i32(16))
 			mem = m.memory
 		}
 	l6:
@@ -59411,7 +59411,7 @@ func (m *Module) _go_on(v0 int32) {
 			t27 := m._strchr(v2, i32(123))
 			mem = m.memory
 			v3 = t27
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(4016)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(4096)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v2))
 			t29 := v1
 			p28 := i32(192)
@@ -59419,9 +59419,9 @@ func (m *Module) _go_on(v0 int32) {
 				p28 = i32(0)
 			}
 			store32(mem, uint32(t29), uint32(p28))
-			_ = m._snprintf(v1+i32(48), i32(202), i32(17791), v1)
+			_ = m._snprintf(v1+i32(48), i32(202), i32(17883), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+40, uint32(i32(40932)))
+			store32(mem, uint64(uint32(v1))+40, uint32(i32(41153)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 			m._rlk_link_ask(v0, i32(120), i32(2), v1+i32(40), i32(0))
 			mem = m.memory
@@ -59473,7 +59473,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(4484), i32(192), i32(17574), v3)
+				_ = m._snprintf(v0+i32(4484), i32(192), i32(17666), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(4484), v1)
@@ -59502,7 +59502,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		t6 := v1
 		p5 := v3 + i32(344)
 		if t4 == i32(3) {
-			p5 = i32(52021)
+			p5 = i32(52256)
 		}
 		store32(m.memory, uint32(t6), uint32(p5))
 		t7 := int32(load32(m.memory, uint64(uint32(v3))+296))
@@ -59510,7 +59510,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 	l1:
 		{
 			v4 = v3
-			t8 := m._strstr(v4, i32(42525))
+			t8 := m._strstr(v4, i32(42746))
 			v2 = t8
 			v3 = v2 + i32(1)
 			if v2 != 0 {
@@ -59518,16 +59518,16 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 		}
 		store32(m.memory, uint64(uint32(v1))+4, uint32(v4))
-		v3 = i32(52021)
+		v3 = i32(52256)
 		{
 			t9 := int32(m.memory[uint32(v0+i32(3798))])
 			if t9 != 0 {
 				goto l2
 			}
 			t10 := m._rlk_server_info_is_cluster(v0)
-			p11 := i32(14532)
+			p11 := i32(14624)
 			if t10 != 0 {
-				p11 = i32(52021)
+				p11 = i32(52256)
 			}
 			v3 = p11
 		}
@@ -59549,7 +59549,7 @@ func (m *Module) _write_own_line(v0, v1 int32) int32 {
 l0:
 	{
 		v4 = v3
-		t2 := m._strstr(v4, i32(42525))
+		t2 := m._strstr(v4, i32(42746))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -59558,12 +59558,12 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m._strcspn(v3, i32(47250))
+	t3 := m._strcspn(v3, i32(47430))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m._snprintf(v2+i32(32), i32(72), i32(17574), v2+i32(16))
+	_ = m._snprintf(v2+i32(32), i32(72), i32(17666), v2+i32(16))
 	mem = m.memory
 	v5 = v0 + i32(344)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -59601,7 +59601,7 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m._sprintf(v5, i32(51634), v2)
+	t10 := m._sprintf(v5, i32(51869), v2)
 	mem = m.memory
 	v7 = v0 + t10 + i32(344)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -60355,13 +60355,13 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									goto l40
 								}
 								t150 := v3
-								p149 := i32(52021)
+								p149 := i32(52256)
 								if v6 != 0 {
-									p149 = i32(52017)
+									p149 = i32(52252)
 								}
 								store32(mem, uint64(uint32(t150))+32, uint32(p149))
 								store32(mem, uint64(uint32(v3))+36, uint32(v3+i32(3280)))
-								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(17880), v3+i32(32))
+								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(17972), v3+i32(32))
 								mem = m.memory
 							}
 						l40:
@@ -60411,7 +60411,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							v33 = v3 + i32(3280)
 						l55:
 							{
-								t163 := m._strcspn(v33, i32(52017))
+								t163 := m._strcspn(v33, i32(52252))
 								mem = m.memory
 								v44 = t163
 								if uint32(v25) <= uint32(v40) {
@@ -60647,12 +60647,12 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			t202 := v8
 			t203 := v3 + i32(528)
 			v2 = v8 + i32(5196)
-			m._trace_lines(t202, i32(31939), t203, v2)
+			m._trace_lines(t202, i32(32111), t203, v2)
 			mem = m.memory
-			m._trace_lines(v8, i32(33013), v2, v3+i32(528))
+			m._trace_lines(v8, i32(33193), v2, v3+i32(528))
 			mem = m.memory
 			store32(mem, uint32(v3), uint32(v3+i32(528)))
-			_ = m._snprintf(v2, i32(2048), i32(18688), v3)
+			_ = m._snprintf(v2, i32(2048), i32(18780), v3)
 			mem = m.memory
 			{
 				t205 := int32(load32(mem, uint64(uint32(v8))+304))
@@ -60744,7 +60744,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(52017))
+		t3 := m._strcspn(v3, i32(52252))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -60857,7 +60857,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m._strcspn(v2, i32(52017))
+			t2 := m._strcspn(v2, i32(52252))
 			mem = m.memory
 			v5 = t2
 			{
@@ -60870,7 +60870,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m._strcspn(v6, i32(52017))
+							t4 := m._strcspn(v6, i32(52252))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -60903,7 +60903,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m._rlk_trace(v6, i32(17556), v4)
+				m._rlk_trace(v6, i32(17648), v4)
 				mem = m.memory
 			}
 		l3:
@@ -61041,7 +61041,7 @@ func (m *Module) _ask_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(55072)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(55328)))+40))
 		v3 = t3
 		v4 = i32(0)
 	l5:
@@ -61054,9 +61054,9 @@ func (m *Module) _ask_all(v0 int32) {
 			v5 = t5 + v4*i32(6728)
 			t6 := int32(load32(mem, uint32(v5)))
 			v6 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(45140)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(45320)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(41668)))
+			store32(mem, uint32(v1), uint32(i32(41889)))
 			t7 := int32(load32(mem, uint64(uint32(v6))+300))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
@@ -61075,7 +61075,7 @@ func (m *Module) _ask_all(v0 int32) {
 				t13 := v1
 				p12 := v6 + i32(344)
 				if t11 == i32(3) {
-					p12 = i32(52021)
+					p12 = i32(52256)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
 				t14 := int32(load32(mem, uint64(uint32(v6))+296))
@@ -61083,7 +61083,7 @@ func (m *Module) _ask_all(v0 int32) {
 			l2:
 				{
 					v8 = v2
-					t15 := m._strstr(v8, i32(42525))
+					t15 := m._strstr(v8, i32(42746))
 					mem = m.memory
 					v9 = t15
 					v2 = v9 + i32(1)
@@ -61092,7 +61092,7 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 				}
 				store32(mem, uint64(uint32(v1))+20, uint32(v8))
-				v2 = i32(52021)
+				v2 = i32(52256)
 				{
 					t16 := int32(mem[uint32(v5+i32(3798))])
 					if t16 != 0 {
@@ -61100,9 +61100,9 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 					t17 := m._rlk_server_info_is_cluster(v5)
 					mem = m.memory
-					p18 := i32(14532)
+					p18 := i32(14624)
 					if t17 != 0 {
-						p18 = i32(52021)
+						p18 = i32(52256)
 					}
 					v2 = p18
 				}
@@ -61355,7 +61355,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(51634), v3+i32(16))
+	t1 := m._sprintf(v0, i32(51869), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -61396,7 +61396,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(10887), v3)
+		t5 := m._sprintf(v4, i32(10967), v3)
 		v0 = t5
 	}
 l1:
@@ -61413,17 +61413,17 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v2, i32(48164), i32(4))
+				t1 := m._strncmp(v2, i32(48344), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v2, i32(42605), i32(10))
+				t2 := m._strncmp(v2, i32(42826), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v2, i32(42616), i32(6))
+				t3 := m._strncmp(v2, i32(42837), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -61435,7 +61435,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m._snprintf(v4+i32(48), i32(1024), i32(17914), v4+i32(16))
+			_ = m._snprintf(v4+i32(48), i32(1024), i32(18006), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -61447,7 +61447,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m._snprintf(v4+i32(48), i32(1024), i32(17923), v4+i32(32))
+		_ = m._snprintf(v4+i32(48), i32(1024), i32(18015), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -61455,7 +61455,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(51238))
+			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(51473))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -61491,7 +61491,7 @@ l2:
 		store32(mem, uint64(uint32(v4))+8, uint32(v1))
 		store32(mem, uint32(v4), uint32(i32(63)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(1072)))
-		t11 := m._sprintf(v3, i32(10887), v4)
+		t11 := m._sprintf(v3, i32(10967), v4)
 		v0 = t11
 	}
 l4:
@@ -61668,7 +61668,7 @@ l1:
 				v11 = i32(1)
 				{
 					t9 := int32(int8(mem[uint32(v6)]))
-					t10 := m._memchr(i32(9786), t9, i32(3))
+					t10 := m._memchr(i32(9866), t9, i32(3))
 					mem = m.memory
 					if t10 != 0 {
 						goto l18
@@ -61685,7 +61685,7 @@ l1:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t11 := int32(int8(mem[uint32(v10)]))
-						t12 := m._memchr(i32(9786), t11, i32(3))
+						t12 := m._memchr(i32(9866), t11, i32(3))
 						mem = m.memory
 						if t12 != 0 {
 							goto l20
@@ -61811,19 +61811,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(42526), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(42747), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(42570), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(42791), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(42542), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(42763), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(42537), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(42758), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -61837,9 +61837,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+12082))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+12162))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+12075))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+12155))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -61848,7 +61848,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(48427), v2)
+	_ = m._snprintf(v0, i32(256), i32(48607), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -62225,7 +62225,7 @@ l13:
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(16593), v4+i32(64))
+		m._add_line(v2, v3, i32(16685), v4+i32(64))
 		mem = m.memory
 		goto l19
 	}
@@ -62236,7 +62236,7 @@ l18:
 	store32(mem, uint64(uint32(v4))+88, uint32(v14))
 	store32(mem, uint64(uint32(v4))+84, uint32(v16))
 	store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
-	m._add_line(v2, v3, i32(16708), v4+i32(80))
+	m._add_line(v2, v3, i32(16800), v4+i32(80))
 	mem = m.memory
 	goto l19
 l20:
@@ -62247,14 +62247,14 @@ l20:
 	store32(mem, uint64(uint32(v4))+104, uint32(v17))
 	store32(mem, uint64(uint32(v4))+100, uint32(v14))
 	store32(mem, uint64(uint32(v4))+96, uint32(v21))
-	m._add_line(v2, v3, i32(16473), v4+i32(96))
+	m._add_line(v2, v3, i32(16565), v4+i32(96))
 	mem = m.memory
 	goto l19
 l21:
 	store32(mem, uint64(uint32(v4))+120, uint32(v17))
 	store32(mem, uint64(uint32(v4))+116, uint32(v16))
 	store32(mem, uint64(uint32(v4))+112, uint32(v21))
-	m._add_line(v2, v3, i32(16831), v4+i32(112))
+	m._add_line(v2, v3, i32(16923), v4+i32(112))
 	mem = m.memory
 l19:
 	v14 = i32(2)
@@ -62335,7 +62335,7 @@ l8:
 		store32(mem, uint64(uint32(v4))+48, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+52, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(14171), v4+i32(48))
+		m._add_line(v2, v3, i32(14263), v4+i32(48))
 		mem = m.memory
 		v14 = i32(2)
 	}
@@ -62359,12 +62359,12 @@ l23:
 		}
 		store32(mem, uint64(uint32(t58))+32, uint32(p61))
 		t63 := v4
-		p62 := i32(18689)
+		p62 := i32(18781)
 		if v20 != 0 {
-			p62 = i32(15978)
+			p62 = i32(16070)
 		}
 		store32(mem, uint64(uint32(t63))+36, uint32(p62))
-		_ = m._snprintf(v4+i32(384), i32(24), i32(18038), v4+i32(32))
+		_ = m._snprintf(v4+i32(384), i32(24), i32(18130), v4+i32(32))
 		mem = m.memory
 		t65 := int32(load32(mem, uint32(v0)))
 		t66 := v4
@@ -62373,9 +62373,9 @@ l23:
 		t68 := v21
 		v20 = t67
 		v19 = t68 - v20*i32(1000)
-		p69 := i32(18689)
+		p69 := i32(18781)
 		if v19 != 0 {
-			p69 = i32(15978)
+			p69 = i32(16070)
 		}
 		store32(mem, uint64(uint32(t66))+20, uint32(p69))
 		t71 := v4
@@ -62384,12 +62384,12 @@ l23:
 			p70 = v21
 		}
 		store32(mem, uint64(uint32(t71))+16, uint32(p70))
-		_ = m._snprintf(v4+i32(896), i32(24), i32(18038), v4+i32(16))
+		_ = m._snprintf(v4+i32(896), i32(24), i32(18130), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(41004), v4)
+		m._add_line(v2, v3, i32(41225), v4)
 		v14 = i32(2)
 	}
 l30:
@@ -62579,28 +62579,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(52021)
+				v1 = i32(52256)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(51673)
+			v1 = i32(51908)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(52021)
+			p10 := i32(52256)
 			if v8 != 0 {
-				p10 = i32(51692)
+				p10 = i32(51927)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(52021)
+			p12 := i32(52256)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(17809), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(17901), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -62866,21 +62866,21 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 			goto l13
 		}
 		v2 = v1 + i32(400)
-		v6 = i32(11416)
+		v6 = i32(11496)
 		{
 			if v17|v18 != 0 {
 				goto l17
 			}
-			p25 := i32(14405)
+			p25 := i32(14497)
 			if (v20|v15&i32(1))&i32(255) != 0 {
-				p25 = i32(11477)
+				p25 = i32(11557)
 			}
 			v6 = p25
 		}
 	l17:
 		store32(mem, uint64(uint32(v5))+20, uint32(v6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v2))
-		m._add_line(v3, v4, i32(33189), v5+i32(16))
+		m._add_line(v3, v4, i32(33369), v5+i32(16))
 		mem = m.memory
 		goto l18
 	l13:
@@ -62889,7 +62889,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 			if v10 != 0 {
 				goto l19
 			}
-			v6 = i32(11429)
+			v6 = i32(11509)
 			goto l20
 		l19:
 			v2 = v1 + i32(24)
@@ -62919,16 +62919,16 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 				}
 			}
 		l22:
-			p28 := i32(11429)
+			p28 := i32(11509)
 			if v19&i32(1) != 0 {
-				p28 = i32(14395)
+				p28 = i32(14487)
 			}
 			v6 = p28
 		}
 	l20:
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		store32(mem, uint32(v5), uint32(v11))
-		m._add_line(v3, v4, i32(35877), v5)
+		m._add_line(v3, v4, i32(36057), v5)
 	l18:
 		v6 = i32(1)
 	}
@@ -62977,10 +62977,10 @@ func (m *Module) _rlk_node_error_classify(v0 int32) int32 {
 	v1 = i32(-304)
 l1:
 	{
-		t0 := int32(load32(m.memory, uint32(v1+i32(55072))))
+		t0 := int32(load32(m.memory, uint32(v1+i32(55328))))
 		t1 := m._strstr(v0, t0)
 		if t1 != 0 {
-			t2 := int32(load32(m.memory, uint32(v1+i32(55076))))
+			t2 := int32(load32(m.memory, uint32(v1+i32(55332))))
 			return t2
 		}
 		v1 = v1 + i32(8)
@@ -63182,7 +63182,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		t2 := int32(load32(mem, uint32(v0)))
 		v2 = t2
 		t3 := int32(load32(mem, uint64(uint32(v2))+300))
-		m._rlk_encode_get(v2+i32(48), t3, i32(52021))
+		m._rlk_encode_get(v2+i32(48), t3, i32(52256))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint32(v0)))
@@ -63289,7 +63289,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(5433))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(42103)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(42324)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -63324,7 +63324,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 		t25 := int32(load32(mem, uint32(v0)))
 		v1 = t25
 		t26 := int32(load32(mem, uint64(uint32(v1))+300))
-		m._rlk_encode_get(v1+i32(48), t26, i32(16129))
+		m._rlk_encode_get(v1+i32(48), t26, i32(16221))
 		mem = m.memory
 		{
 			t27 := int32(load32(mem, uint32(v0)))
@@ -63466,7 +63466,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(5433))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(42103)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(42324)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -63541,7 +63541,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 	store64(mem, uint64(uint32(v3))+8, uint64(v1))
 	store32(mem, uint32(v3), uint32(v4))
 	v4 = v0 + i32(5208)
-	_ = m._snprintf(v4, i32(160), i32(17929), v3)
+	_ = m._snprintf(v4, i32(160), i32(18021), v3)
 	mem = m.memory
 	store32(mem, uint32(v0+i32(5200)), uint32(v4))
 	store64(mem, uint64(uint32(v0))+5184, uint64(v2))
@@ -63592,7 +63592,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(5075)))
-	_ = m._snprintf(v0+i32(5208), i32(160), i32(17929), v2)
+	_ = m._snprintf(v0+i32(5208), i32(160), i32(18021), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+5184, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -63798,7 +63798,7 @@ func (m *Module) fn676(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(42103))
+		m._rlk_link_unexpected(v0, i32(42324))
 		mem = m.memory
 		goto l0
 	l3:
@@ -63842,7 +63842,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(4128)
-					_ = m._snprintf(v4, i32(160), i32(18688), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(18780), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -63850,7 +63850,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(32447))
+					m._rlk_link_fail(v0, i32(1), i32(32627))
 					mem = m.memory
 					goto l0
 				}
@@ -63873,22 +63873,22 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(5075)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(38862), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(39083), v3)
 								mem = m.memory
 								{
 									t21 := int32(mem[uint64(uint32(v0))+4120])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(39576)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(39797)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(40068)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(40289)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(126), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(40548)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(40769)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(40068)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(40289)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4128)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(126), i32(5), v3+i32(76), i32(0))
@@ -63925,14 +63925,14 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(40068))
+				m._rlk_link_unexpected(v0, i32(40289))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m._strstr(v4, i32(18706))
+					t23 := m._strstr(v4, i32(18798))
 					if t23 != 0 {
 						goto l9
 					}
@@ -64150,23 +64150,23 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(4008)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(42103)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(42324)))
 				t8 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t8
 				m._rlk_link_ask(v0, i32(127), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(40079)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(42499)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(40548)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(42499)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(40300)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(42720)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(40769)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(42720)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(40068)))
+				store32(mem, uint32(v3), uint32(i32(40289)))
 				m._rlk_link_ask(v0, i32(128), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(35645))
+		m._rlk_link_unexpected(v0, i32(35825))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -64194,7 +64194,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(52021)
+	v4 = i32(52256)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -64204,7 +64204,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(52021)
+		p5 := i32(52256)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -64216,7 +64216,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(42764))
+			t6 := m._strspn(v4, i32(42985))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -64296,7 +64296,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(11673))
+	m._rlk_link_unexpected(v0, i32(11753))
 	mem = m.memory
 	goto l2
 l1:
@@ -64315,7 +64315,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+32, uint32(t15))
-		_ = m._snprintf(v0+i32(5368), i32(64), i32(18688), v2+i32(32))
+		_ = m._snprintf(v0+i32(5368), i32(64), i32(18780), v2+i32(32))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -64368,17 +64368,17 @@ l3:
 			store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 			store32(mem, uint32(v2), uint32(v0+i32(5075)))
 			store64(mem, uint64(uint32(v2))+8, uint64(v3))
-			_ = m._snprintf(v2+i32(96), i32(160), i32(17929), v2)
+			_ = m._snprintf(v2+i32(96), i32(160), i32(18021), v2)
 			mem = m.memory
-			store32(mem, uint64(uint32(v2))+88, uint32(i32(47095)))
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(45140)))
-			store32(mem, uint64(uint32(v2))+80, uint32(i32(42499)))
+			store32(mem, uint64(uint32(v2))+88, uint32(i32(47275)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(45320)))
+			store32(mem, uint64(uint32(v2))+80, uint32(i32(42720)))
 			store32(mem, uint64(uint32(v2))+76, uint32(v1))
 			store32(mem, uint64(uint32(v2))+72, uint32(v1))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(43333)))
-			t33 := int32(load32(mem, uint64(uint32(i32(55072)))+8))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(43513)))
+			t33 := int32(load32(mem, uint64(uint32(i32(55328)))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t33))
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(41668)))
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(41889)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v2+i32(96)))
 			m._rlk_link_ask(v0, i32(129), i32(9), v2+i32(60), i32(0))
 			goto l2
@@ -64401,7 +64401,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(11694))
+			m._rlk_link_unexpected(v0, i32(11774))
 			return
 		case 3:
 			{
@@ -64420,11 +64420,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(42273))
+				t6 := m._rlk_wire_is_error(t5, i32(42494))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(28590), i32(0))
+				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(28762), i32(0))
 				goto l1
 			}
 		l5:
@@ -64432,7 +64432,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(3804), i32(14427), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(3804), i32(14519), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -64451,26 +64451,26 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(41668)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(41889)))
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(5075)))
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := int32(load32(mem, uint64(uint32(t1))+300))
 	store32(mem, uint64(uint32(v5))+44, uint32(t2))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(45140)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(45320)))
 	t3 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(47095)
+	p4 := i32(47275)
 	if t3 != 0 {
-		p4 = i32(45140)
+		p4 = i32(45320)
 	}
 	store32(mem, uint64(uint32(t5))+52, uint32(p4))
 	t6 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t8 := v5
-	p7 := i32(47095)
+	p7 := i32(47275)
 	if t6 != 0 {
-		p7 = i32(45140)
+		p7 = i32(45320)
 	}
 	store32(mem, uint64(uint32(t8))+56, uint32(p7))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -64531,7 +64531,7 @@ l3:
 			p22 = i64(0)
 		}
 		store64(mem, uint64(uint32(t21))+24, uint64(p22))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(11045), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(11125), v5+i32(16))
 		mem = m.memory
 	}
 l4:
@@ -64541,7 +64541,7 @@ l4:
 			goto l5
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(5008)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(17520), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(0x44cc), v5)
 	}
 l5:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -64552,7 +64552,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(55072)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(55328)))+32))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(130), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -64605,7 +64605,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t10 == 0 {
 					goto l3
 				}
-				m._rlk_server_error_about(v0, v0+i32(3804), i32(14416), i32(0), v1, i32(4))
+				m._rlk_server_error_about(v0, v0+i32(3804), i32(14508), i32(0), v1, i32(4))
 				mem = m.memory
 				t11 := int32(mem[uint32(v4+i32(59))])
 				if t11 != 0 {
@@ -64617,23 +64617,23 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				store32(mem, uint32(v1), uint32(t12+i32(1)))
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(42103)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(42324)))
 				t14 := int32(load32(mem, uint64(uint32(v1))+300))
 				v1 = t14
 				m._rlk_link_ask(v0, i32(127), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+24, uint32(i32(40079)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(42499)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(40548)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(42499)))
+				store32(mem, uint64(uint32(v3))+24, uint32(i32(40300)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(42720)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(40769)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(42720)))
 				store32(mem, uint64(uint32(v3))+8, uint32(v1))
-				store32(mem, uint64(uint32(v3))+4, uint32(i32(40068)))
+				store32(mem, uint64(uint32(v3))+4, uint32(i32(40289)))
 				m._rlk_link_ask(v0, i32(128), i32(6), v3+i32(4), i32(0))
 				mem = m.memory
 				goto l0
 			}
 		l3:
-			v5 = i32(35845)
+			v5 = i32(36025)
 			{
 				t15 := int32(mem[uint32(v4+i32(59))])
 				if t15 != 0 {
@@ -64647,7 +64647,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t17 != 0 {
 					goto l4
 				}
-				v5 = i32(0x8eee)
+				v5 = i32(36811)
 			}
 		l5:
 			m._rlk_server_error_about(v0, v0+i32(3804), v5, i32(0), v1, i32(4))
@@ -64666,7 +64666,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(55216)
+		p0 := i32(55472)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -64677,7 +64677,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(55280), i32(26))
+		t3 := m._memmem(t2, v2, i32(55536), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -64688,7 +64688,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(55248)
+		p5 := i32(55504)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -64869,7 +64869,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	{
 		{
 			{
-				t1 := m._strstr(v1, i32(14346))
+				t1 := m._strstr(v1, i32(14438))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
@@ -64878,10 +64878,10 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m._strncmp(v1, i32(40906), i32(6))
+			t2 := m._strncmp(v1, i32(41127), i32(6))
 			mem = m.memory
 			v4 = t2
-			t3 := m._strstr(v1, i32(11651))
+			t3 := m._strstr(v1, i32(11731))
 			mem = m.memory
 			v5 = t3
 			mem[uint32(v0)] = byte(i32(0))
@@ -64894,7 +64894,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m._strstr(v1, i32(55307))
+			t4 := m._strstr(v1, i32(55563))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -64918,8 +64918,8 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(52021)))
-			t7 := m._snprintf(v0, i32(128), i32(48261), v3)
+			store32(mem, uint32(v3), uint32(i32(52256)))
+			t7 := m._snprintf(v0, i32(128), i32(48441), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -64957,26 +64957,35 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			v7 = v7 + v4
 		l4:
 			mem[uint32(v0+v7)] = byte(i32(0))
+			t10 := m._strcmp(v0, i32(32395))
+			mem = m.memory
+			if t10 != 0 {
+				goto l2
+			}
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+14022))
+			store32(mem, uint32(v0+i32(8)), uint32(t11))
+			t12 := int64(load64(mem, uint64(uint32(i32(0)))+14014))
+			store64(mem, uint32(v0), uint64(t12))
 			goto l2
 		}
 	l3:
 		{
-			t10 := m._strstr(v1, i32(31194))
+			t13 := m._strstr(v1, i32(31366))
 			mem = m.memory
-			if t10 == 0 {
+			if t13 == 0 {
 				goto l8
 			}
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+48282))
-			store64(mem, uint32(v0+i32(8)), uint64(t11))
-			t12 := int64(load64(mem, uint64(uint32(i32(0)))+48274))
-			store64(mem, uint32(v0), uint64(t12))
+			t14 := int64(load64(mem, uint64(uint32(i32(0)))+48462))
+			store64(mem, uint32(v0+i32(8)), uint64(t14))
+			t15 := int64(load64(mem, uint64(uint32(i32(0)))+48454))
+			store64(mem, uint32(v0), uint64(t15))
 			goto l2
 		}
 	l8:
 		{
-			t13 := m._strstr(v1, i32(10487))
+			t16 := m._strstr(v1, i32(10567))
 			mem = m.memory
-			if t13 == 0 {
+			if t16 == 0 {
 				goto l9
 			}
 			store16(mem, uint32(v0), uint16(i32(126)))
@@ -64986,8 +64995,8 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		if v2 == i32(17) {
 			goto l2
 		}
-		t14 := int32(load32(mem, uint32(i32(55072)+v2<<3)))
-		m._name_line(v0, v1, t14)
+		t17 := int32(load32(mem, uint32(i32(55328)+v2<<3)))
+		m._name_line(v0, v1, t17)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(16)
@@ -64999,7 +65008,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
-		t1 := m._strstr(v1, i32(55317))
+		t1 := m._strstr(v1, i32(55573))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -65050,13 +65059,13 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m._strcspn(v2, i32(52017))
+		t7 := m._strcspn(v2, i32(52252))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m._strstr(v2+i32(1), i32(55330))
+		t8 := m._strstr(v2+i32(1), i32(55586))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -65087,8 +65096,8 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(52021)))
-			t11 := m._snprintf(v3+i32(32), i32(128), i32(48261), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(52256)))
+			t11 := m._snprintf(v3+i32(32), i32(128), i32(48441), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -65170,12 +65179,12 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(52021)
+				p20 := i32(52256)
 				if v7 != 0 {
-					p20 = i32(51646)
+					p20 = i32(51881)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(48261), v3)
+				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(48441), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -65215,7 +65224,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m._strstr(v8, i32(55330))
+			t25 := m._strstr(v8, i32(55586))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -65291,12 +65300,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(52021)
+		p9 := i32(52256)
 		if v3 != 0 {
-			p9 = i32(51818)
+			p9 = i32(52053)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(17880), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(17972), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -65305,23 +65314,23 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(40906), i32(6))
+		t0 := m._strncmp(v0, i32(41127), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strstr(v0, i32(32969))
+		t1 := m._strstr(v0, i32(33149))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(37106))
+		t2 := m._strstr(v0, i32(37327))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(15251))
+		t3 := m._strstr(v0, i32(15343))
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m._strstr(v0, i32(37133))
+		t4 := m._strstr(v0, i32(37354))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -65335,20 +65344,20 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(37129), i32(19))
+		t0 := m._strncmp(v0, i32(37350), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(34862), i32(35))
+		t1 := m._strncmp(v0, i32(35042), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m._strncmp(v0, i32(40906), i32(6))
+		t2 := m._strncmp(v0, i32(41127), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(51073))
+		t3 := m._strstr(v0, i32(51308))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -65371,7 +65380,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v0 = i32(0)
 		l3:
 			{
-				t3 := m._strncmp(v1, i32(18688), i32(2))
+				t3 := m._strncmp(v1, i32(18780), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l1
@@ -65476,7 +65485,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	m.memory[uint32(v1)] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(51729), i32(6))
+		t1 := m._strncmp(v2, i32(51964), i32(6))
 		if t1 != 0 {
 			goto l0
 		}
@@ -65485,7 +65494,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(42764))
+		t3 := m._strspn(v2, i32(42985))
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
 		v4 = t4
@@ -65497,7 +65506,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(42623))
+		t6 := m._strspn(v2, i32(42844))
 		t7 := int32(m.memory[uint32(v2+t6)])
 		if t7 != 0 {
 			goto l0
@@ -65506,7 +65515,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(42764))
+		t9 := m._strspn(v4+i32(1), i32(42985))
 		t10 := int32(m.memory[uint32(t9+v4+i32(1))])
 		if t10 != 0 {
 			goto l0
@@ -65538,18 +65547,18 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			store32(m.memory, uint64(uint32(v3))+8, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v5))
 			t16 := v3
-			p15 := i32(52021)
+			p15 := i32(52256)
 			if v0 != 0 {
-				p15 = i32(39465)
+				p15 = i32(39686)
 			}
 			store32(m.memory, uint64(uint32(t16))+12, uint32(p15))
 			t18 := v3
-			p17 := i32(52021)
+			p17 := i32(52256)
 			if v0 != 0 {
-				p17 = i32(39478)
+				p17 = i32(39699)
 			}
 			store32(m.memory, uint32(t18), uint32(p17))
-			t19 := m._snprintf(v1, i32(192), i32(17798), v3)
+			t19 := m._snprintf(v1, i32(192), i32(17890), v3)
 			if t19 < i32(192) {
 				goto l0
 			}
@@ -65618,7 +65627,7 @@ func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v2))+28))
 	t3 := v5 + i32(48)
 	v8 = t2
-	p4 := i32(52021)
+	p4 := i32(52256)
 	if v8 != 0 {
 		p4 = v8
 	}
@@ -65632,7 +65641,7 @@ func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v5+i32(48)))
-		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(51775), v5+i32(32))
+		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(52010), v5+i32(32))
 		mem = m.memory
 		t7 := m._strlen(v6)
 		mem = m.memory
@@ -65666,23 +65675,23 @@ l1:
 	{
 		{
 			{
-				t16 := m._strncmp(v3, i32(51729), i32(6))
+				t16 := m._strncmp(v3, i32(51964), i32(6))
 				mem = m.memory
 				if t16 != 0 {
 					goto l2
 				}
-				v4 = i32(42160)
+				v4 = i32(42381)
 				goto l3
 			}
 		l2:
-			v4 = i32(10383)
-			t17 := m._strstr(v3, i32(10397))
+			v4 = i32(10463)
+			t17 := m._strstr(v3, i32(10477))
 			mem = m.memory
 			if t17 != 0 {
 				goto l3
 			}
-			v4 = i32(40051)
-			t18 := m._strstr(v3, i32(11719))
+			v4 = i32(40272)
+			t18 := m._strstr(v3, i32(11799))
 			mem = m.memory
 			if t18 == 0 {
 				goto l4
@@ -65702,10 +65711,10 @@ l1:
 					goto l5
 				}
 				store32(mem, uint64(uint32(v5))+24, uint32(v7))
-				store32(mem, uint64(uint32(v5))+20, uint32(i32(4016)))
+				store32(mem, uint64(uint32(v5))+20, uint32(i32(4096)))
 				store32(mem, uint64(uint32(v5))+16, uint32(v4))
 				v7 = i32(50)
-				t22 := m._snprintf(v5+i32(176), i32(384), i32(18172), v5+i32(16))
+				t22 := m._snprintf(v5+i32(176), i32(384), i32(18264), v5+i32(16))
 				mem = m.memory
 				v0 = t22
 				goto l6
@@ -65726,7 +65735,7 @@ l1:
 			v0 = i32(0)
 		l9:
 			{
-				t27 := m._strncmp(v7, i32(18688), i32(2))
+				t27 := m._strncmp(v7, i32(18780), i32(2))
 				mem = m.memory
 				if t27 == 0 {
 					goto l4
@@ -65774,13 +65783,13 @@ l1:
 			if uint32(v0) > uint32(i32(64)) {
 				goto l4
 			}
-			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(55248))
+			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(55504))
 			mem = m.memory
 			store32(mem, uint32(v5), uint32(v4))
 			store32(mem, uint64(uint32(v5))+8, uint32(v5+i32(640)))
 			store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(560)))
 			v7 = i32(49)
-			t35 := m._snprintf(v5+i32(176), i32(384), i32(18107), v5)
+			t35 := m._snprintf(v5+i32(176), i32(384), i32(18199), v5)
 			mem = m.memory
 			v0 = t35
 		}
@@ -65804,7 +65813,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(51796), v6)
+	m._rlk_node_error_set(v1, v3, i32(52031), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -65889,7 +65898,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(52021)
+	p3 := i32(52256)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -65901,19 +65910,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(39542))
+		t0 := m._rlk_wire_is_error(v0, i32(39763))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(42053))
+		t1 := m._rlk_wire_is_error(v0, i32(42274))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(40680))
+		t2 := m._rlk_wire_is_error(v0, i32(40901))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(39564))
+		t3 := m._rlk_wire_is_error(v0, i32(39785))
 		v1 = t3
 	}
 l0:
@@ -65923,7 +65932,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(4808)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(29072))
+		t1 := m._strcmp(v0, i32(29244))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -65933,7 +65942,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(31203))
+	t0 := m._strcmp(v0+i32(4872), i32(31375))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -65941,7 +65950,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(29028))
+	t0 := m._strcmp(v0+i32(4872), i32(29200))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -65963,11 +65972,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(5073))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(37769), v0+i32(5075))
+		_ = m._info_field(t2, i32(37990), v0+i32(5075))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(17395), v2)
+			t5 := m._info_field(t4, i32(0x444f), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -65981,18 +65990,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(30502), v2)
+			t8 := m._info_field(t7, i32(30674), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(38913), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(39134), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(0x888d), v2)
+			t10 := m._info_field(t9, i32(35137), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -66005,12 +66014,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(13804), v2)
+			t13 := m._info_field(t12, i32(13884), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(43380), i32(3))
+			t14 := m._memcmp(v2, i32(43560), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(5003)
 			var p16 int32
@@ -66022,7 +66031,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(16136), v2)
+			t18 := m._info_field(t17, i32(16228), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -66037,13 +66046,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(37711), v0+i32(5008))
+		_ = m._info_field(t22, i32(37932), v0+i32(5008))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(38956), v2+i32(64))
+				t25 := m._info_field(v4, i32(39177), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -66053,12 +66062,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(43380), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(43560), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(15079), v2+i32(64))
+			t27 := m._info_field(v4, i32(15171), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -66068,7 +66077,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(38191), v2+i32(64))
+			t29 := m._info_field(v4, i32(38412), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -66085,19 +66094,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(5006)
-		t33 := m._info_field(v4, i32(40896), v2+i32(64))
+		t33 := m._info_field(v4, i32(41117), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(4872)
-		_ = m._info_field(t35, i32(36142), v4)
+		_ = m._info_field(t35, i32(36322), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(36153), v4)
+		_ = m._info_field(t37, i32(36333), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(10492), v0+i32(4936))
+		_ = m._info_field(t39, i32(10572), v0+i32(4936))
 		mem = m.memory
 		v4 = v0 + i32(4744)
 		t41 := int32(mem[uint32(v4)])
@@ -66105,14 +66114,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(30517), v4)
+		t43 := m._info_field(t42, i32(30689), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+16123))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+16215))
 		store16(mem, uint32(v0+i32(4684)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+16119))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+16211))
 		store32(mem, uint64(uint32(v0))+4680, uint32(t45))
 	}
 l0:
@@ -66143,11 +66152,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(52016))
+			t4 := m._strcspn(v0, i32(52251))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(17574), v3)
+			_ = m._snprintf(v2, i32(64), i32(17666), v3)
 			goto l0
 		}
 	l1:
@@ -66176,7 +66185,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(29072))
+		t2 := m._strcmp(v4, i32(29244))
 		if t2 != 0 {
 			goto l0
 		}
@@ -66186,23 +66195,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(29072), v1, i32(6))
+		t3 := m._memcmp(i32(29244), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+29075))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+29247))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+29072))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+29244))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(39307), v1, v2)
+		t6 := m._memcmp(i32(39528), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(32318), v1, v2)
+		t7 := m._memcmp(i32(32498), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -66210,11 +66219,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(51039), v3)
+	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(51219), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+4808, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(29052), i32(0))
+	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(29224), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -66258,13 +66267,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(10251))
+				t10 := m._strcmp(v4, i32(10331))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(16125))
+				t12 := m._strcmp(t11, i32(16217))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -66276,13 +66285,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(38901))
+				t15 := m._strcmp(v4, i32(39122))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(14373))
+				t17 := m._strcmp(t16, i32(14465))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -66294,13 +66303,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(32711))
+				t20 := m._strcmp(v4, i32(32891))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(29788))
+				t22 := m._strcmp(t21, i32(29960))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -66311,7 +66320,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(35101))
+			t25 := m._strcmp(v4, i32(35281))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -66374,46 +66383,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(28894))
+					t9 := m._strcmp(v10, i32(29066))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(17574), v2)
+					_ = m._snprintf(v3, i32(64), i32(17666), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(30523))
+					t12 := m._strcmp(v10, i32(30695))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(17574), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(17666), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(36203))
+					t15 := m._strcmp(v10, i32(36383))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(17574), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(17666), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(0x888d))
+					t18 := m._strcmp(v10, i32(35137))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -66425,12 +66434,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(30502))
+				t21 := m._strcmp(v10, i32(30674))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(38913), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(39134), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -66558,9 +66567,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(5074))])
-	p1 := i32(15449)
+	p1 := i32(15541)
 	if t0 != 0 {
-		p1 = i32(15462)
+		p1 = i32(15554)
 	}
 	return p1
 }
@@ -66572,12 +66581,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(40608)
+		v1 = i32(40829)
 		t1 := int32(m.memory[uint32(v0+i32(5073))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(40653)
+		v1 = i32(40874)
 		t2 := int32(m.memory[uint64(uint32(v0))+5488])
 		if t2 == 0 {
 			goto l0
@@ -66586,18 +66595,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(9789))
+				t3 := m._strcspn(v0, i32(9869))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(29791), i32(5))
+				t4 := m._memcmp(v0, i32(29963), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(40630)
+				return i32(40851)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(51818))
+			t5 := m._strcspn(v0, i32(52053))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -66629,18 +66638,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(9789))
+				t2 := m._strcspn(v0, i32(9869))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(29791), i32(5))
+				t3 := m._memcmp(v0, i32(29963), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(51818))
+			t4 := m._strcspn(v0, i32(52053))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -66687,18 +66696,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(3740))))
 		if t1 == 0 {
-			m.___assert_fail(i32(47011), i32(39203), i32(310), i32(30665))
+			m.___assert_fail(i32(47191), i32(39424), i32(310), i32(30837))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(0x888)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(41553), i32(39203), i32(311), i32(30665))
+			m.___assert_fail(i32(41774), i32(39424), i32(311), i32(30837))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2499))])
 		if t3 != 0 {
-			m.___assert_fail(i32(38223), i32(39203), i32(312), i32(30665))
+			m.___assert_fail(i32(38444), i32(39424), i32(312), i32(30837))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -66706,7 +66715,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(2498))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(2472), i32(26), i32(17992), v1)
+		_ = m._snprintf(v0+i32(2472), i32(26), i32(18084), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(2440)
@@ -66726,7 +66735,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m._rlk_dial(v0, i32(55340), v0+i32(2188), v0+i32(2504))
+			t15 := m._rlk_dial(v0, i32(55596), v0+i32(2188), v0+i32(2504))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -66785,7 +66794,7 @@ func (m *Module) fn718(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v5 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(18688), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(18780), v2)
 			mem = m.memory
 		}
 	l1:
@@ -66833,7 +66842,7 @@ func (m *Module) fn719(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v1 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(18688), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(18780), v2)
 			mem = m.memory
 		}
 	l2:
@@ -66885,7 +66894,7 @@ func (m *Module) fn720(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(18688), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(18780), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -66949,11 +66958,11 @@ func (m *Module) fn720(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(32116) {
+				if v0+i32(324) == i32(32288) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(32116)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(18688), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(32288)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -66967,7 +66976,7 @@ func (m *Module) fn720(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(42136)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(42357)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -66998,11 +67007,11 @@ func (m *Module) fn720(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(32116) {
+			if v0+i32(324) == i32(32288) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(32116)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18688), v1)
+			store32(mem, uint32(v1), uint32(i32(32288)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67077,16 +67086,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(40561)
+				p12 := i32(40782)
 				if v1 != 0 {
-					p12 = i32(41691)
+					p12 = i32(41912)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(18688), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(18780), v3)
 				mem = m.memory
 			}
 		l2:
@@ -67138,7 +67147,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(40906), i32(6))
+							t7 := m._strncmp(v0, i32(41127), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -67147,7 +67156,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._strstr(v0, i32(37133))
+						t8 := m._strstr(v0, i32(37354))
 						mem = m.memory
 						var p9 int32
 						if t8 != i32(0) {
@@ -67188,7 +67197,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t18 := int32(load32(mem, uint64(uint32(v1))+28))
-					t19 := m._memcmp(t18, i32(36403), i32(9))
+					t19 := m._memcmp(t18, i32(36583), i32(9))
 					mem = m.memory
 					if t19 != 0 {
 						goto l2
@@ -67230,11 +67239,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(42116) {
+			if v0+i32(324) == i32(42337) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(42116)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(18688), v3)
+			store32(mem, uint32(v3), uint32(i32(42337)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(18780), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67319,7 +67328,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(36010), i32(7))
+				t14 := m._memcmp(t13, i32(36190), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -67338,11 +67347,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(324) == i32(11490) {
+			if v0+i32(324) == i32(11570) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(11490)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18688), v3)
+			store32(mem, uint32(v3), uint32(i32(11570)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67405,119 +67414,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(55360), t32, i32(16))
+		t33 := m._memchr(i32(55616), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(55360), t34, i32(16))
+		t35 := m._memchr(i32(55616), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(55360), t36, i32(16))
+		t37 := m._memchr(i32(55616), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(55360), t38, i32(16))
+		t39 := m._memchr(i32(55616), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(55360), t40, i32(16))
+		t41 := m._memchr(i32(55616), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(55360), t42, i32(16))
+		t43 := m._memchr(i32(55616), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(55360), t44, i32(16))
+		t45 := m._memchr(i32(55616), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(55360), t46, i32(16))
+		t47 := m._memchr(i32(55616), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(55360)+(v11-i32(55360)+(v10-i32(55360)+(v9-i32(55360)+(v8-i32(55360)+(v7-i32(55360)+(v6-i32(55360))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55360)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(55616)+(v11-i32(55616)+(v10-i32(55616)+(v9-i32(55616)+(v8-i32(55616)+(v7-i32(55616)+(v6-i32(55616))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55616)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(55360), t48, i32(16))
+		t49 := m._memchr(i32(55616), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(55360), t50, i32(16))
+		t51 := m._memchr(i32(55616), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(55360), t52, i32(16))
+		t53 := m._memchr(i32(55616), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(55360), t54, i32(16))
+		t55 := m._memchr(i32(55616), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(55360), t56, i32(16))
+		t57 := m._memchr(i32(55616), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(55360), t58, i32(16))
+		t59 := m._memchr(i32(55616), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(55360), t60, i32(16))
+		t61 := m._memchr(i32(55616), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(55360), t62, i32(16))
+		t63 := m._memchr(i32(55616), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(55360)+(v11-i32(55360)+(v10-i32(55360)+(v9-i32(55360)+(v8-i32(55360)+(v7-i32(55360)+(v6-i32(55360))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55360)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(55616)+(v11-i32(55616)+(v10-i32(55616)+(v9-i32(55616)+(v8-i32(55616)+(v7-i32(55616)+(v6-i32(55616))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55616)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -67532,7 +67541,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(55360), t64, i32(10))
+			t65 := m._memchr(i32(55616), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -67545,7 +67554,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(55360))
+				v4 = v4*i32(10) + (v5 - i32(55616))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -67554,7 +67563,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(55360), t67, i32(10))
+				t68 := m._memchr(i32(55616), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -67637,7 +67646,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v0), uint32(i32(1668)))
-	v4 = i32(16266)
+	v4 = i32(16358)
 	{
 		t1 := int32(mem[uint32(v1)])
 		switch t1 + i32(-34) {
@@ -67645,25 +67654,25 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			goto l0
 		default:
 			{
-				t2 := m._strncasecmp(v1, i32(47243), i32(8))
+				t2 := m._strncasecmp(v1, i32(47423), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					v3 = i32(0)
 					{
-						t3 := m._strncasecmp(v1, i32(47233), i32(9))
+						t3 := m._strncasecmp(v1, i32(47413), i32(9))
 						mem = m.memory
 						if t3 != 0 {
-							t4 := m._strncasecmp(v1, i32(47110), i32(9))
+							t4 := m._strncasecmp(v1, i32(47290), i32(9))
 							mem = m.memory
 							if t4 != 0 {
-								t5 := m._strncasecmp(v1, i32(47191), i32(10))
+								t5 := m._strncasecmp(v1, i32(47371), i32(10))
 								mem = m.memory
 								if t5 != 0 {
-									t6 := m._strncasecmp(v1, i32(47183), i32(7))
+									t6 := m._strncasecmp(v1, i32(47363), i32(7))
 									mem = m.memory
 									if t6 != 0 {
-										v4 = i32(47120)
-										t7 := m._strcspn(v1, i32(42691))
+										v4 = i32(47300)
+										t7 := m._strcspn(v1, i32(42912))
 										mem = m.memory
 										v3 = t7
 										if uint32(v3) < uint32(i32(8)) {
@@ -67672,14 +67681,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 										v5 = i32(8)
 									l9:
 										{
-											t8 := m._strncasecmp(v1+v5+i32(-8), i32(55432), i32(8))
+											t8 := m._strncasecmp(v1+v5+i32(-8), i32(55688), i32(8))
 											mem = m.memory
 											if t8 == 0 {
-												t9 := m._strncmp(v1+v3, i32(47248), i32(3))
+												t9 := m._strncmp(v1+v3, i32(47428), i32(3))
 												mem = m.memory
-												p10 := i32(39792)
+												p10 := i32(40013)
 												if t9 != 0 {
-													p10 = i32(47120)
+													p10 = i32(47300)
 												}
 												v4 = p10
 												goto l0
@@ -67711,14 +67720,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l3:
 			t11 := v0
 			v4 = v4 << 3
-			t12 := int32(load32(mem, uint32(v4+i32(55396))))
+			t12 := int32(load32(mem, uint32(v4+i32(55652))))
 			v6 = t12
 			store32(mem, uint32(t11), uint32(v6))
-			t13 := int32(load32(mem, uint32(v4+i32(55392))))
+			t13 := int32(load32(mem, uint32(v4+i32(55648))))
 			t14 := m._strlen(t13)
 			mem = m.memory
 			v5 = v1 + t14
-			t15 := m._strcspn(v5, i32(51248))
+			t15 := m._strcspn(v5, i32(51483))
 			mem = m.memory
 			v1 = t15
 			{
@@ -67737,7 +67746,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					}
 				}
 			l10:
-				v4 = i32(43153)
+				v4 = i32(43374)
 				t18 := m._strchr(v5+v1, i32(64))
 				mem = m.memory
 				if t18 != 0 {
@@ -67764,7 +67773,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				v1 = t20
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v5))
-				t21 := int64(load64(mem, uint64(uint32(i32(0)))+55448))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+55704))
 				store64(mem, uint64(uint32(v2))+328, uint64(t21))
 				if v1 == 0 {
 					goto l14
@@ -67775,7 +67784,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			l14:
 				t22 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t22))
-				v4 = i32(48678)
+				v4 = i32(48858)
 				t23 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t24 := m._decode(t23, v1, i32(512))
@@ -67785,7 +67794,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t25 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t25))
-				v4 = i32(48729)
+				v4 = i32(48909)
 				t26 := v2 + i32(48)
 				v6 = v0 + i32(884)
 				t27 := m._decode(t26, v6, i32(512))
@@ -67798,7 +67807,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t28 != 0 {
 						goto l15
 					}
-					v4 = i32(48294)
+					v4 = i32(48474)
 					if v3 != 0 {
 						goto l0
 					}
@@ -67806,14 +67815,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t29&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(51208)
+					v4 = i32(51443)
 					goto l0
 				}
 			l15:
 				if v3 != 0 {
 					goto l16
 				}
-				v4 = i32(51208)
+				v4 = i32(51443)
 				goto l0
 			l16:
 				v5 = v5 + v3 + i32(1)
@@ -67823,7 +67832,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l12:
 			{
 				if v6 != i32(2) {
-					t46 := m._strcspn(v5, i32(51248))
+					t46 := m._strcspn(v5, i32(51483))
 					mem = m.memory
 					t47 := v2
 					v3 = t46
@@ -67851,7 +67860,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 									v7 = v4 + i32(1)
 									goto l27
 								}
-								v4 = i32(51165)
+								v4 = i32(51400)
 								goto l0
 							}
 						}
@@ -67872,7 +67881,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if v1 != 0 {
 						t55 := int64(load64(mem, uint64(uint32(v2))+328))
 						store64(mem, uint64(uint32(v2))+40, uint64(t55))
-						v4 = i32(33079)
+						v4 = i32(33259)
 						t56 := v2 + i32(40)
 						v6 = v0 + i32(4)
 						t57 := m._decode(t56, v6, i32(256))
@@ -67880,7 +67889,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						if t57 == 0 {
 							goto l0
 						}
-						v4 = i32(42828)
+						v4 = i32(43090)
 						t58 := m._rlk_idna(v6, v2+i32(64), i32(256))
 						mem = m.memory
 						if t58 == 0 {
@@ -67898,7 +67907,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 								t60 := _iscntrl(v1 & i32(255))
 								mem = m.memory
 								if t60 != 0 {
-									v4 = i32(29168)
+									v4 = i32(29340)
 									goto l0
 								}
 								t61 := int32(mem[uint32(v4)])
@@ -67911,7 +67920,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 							}
 						}
 					l29:
-						v4 = i32(29168)
+						v4 = i32(29340)
 						t62 := m._strchr(v6, i32(32))
 						mem = m.memory
 						if t62 != 0 {
@@ -67924,14 +67933,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 							if v3 == 0 {
 								goto l32
 							}
-							v4 = i32(51187)
+							v4 = i32(51422)
 							t63 := int32(mem[uint32(v7)])
 							if t63 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(48352)
+							v4 = i32(48532)
 							v6 = v3 + i32(-1)
 							if v6 == 0 {
 								goto l0
@@ -67962,7 +67971,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						}
 					l32:
 						{
-							t66 := m._strpbrk(v5, i32(51249))
+							t66 := m._strpbrk(v5, i32(51484))
 							mem = m.memory
 							v1 = t66
 							if v1 == 0 {
@@ -67983,7 +67992,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 								store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 							l35:
 								{
-									v4 = i32(29598)
+									v4 = i32(29770)
 									t79 := int32(mem[uint32(v1)])
 									v6 = t79
 									if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -68003,50 +68012,50 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 									goto l35
 								}
 							}
-							v4 = i32(13420)
+							v4 = i32(13500)
 							t67 := int32(mem[uint32(v1)])
 							if t67 == i32(35) {
 								goto l0
 							}
-							v4 = i32(38243)
-							t68 := m._strstr(v1, i32(42507))
+							v4 = i32(38464)
+							t68 := m._strstr(v1, i32(42728))
 							mem = m.memory
 							if t68 != 0 {
 								goto l0
 							}
-							t69 := m._strstr(v1, i32(42516))
+							t69 := m._strstr(v1, i32(42737))
 							mem = m.memory
 							if t69 != 0 {
 								goto l0
 							}
-							v4 = i32(40436)
-							t70 := m._strstr(v1, i32(42575))
+							v4 = i32(40657)
+							t70 := m._strstr(v1, i32(42796))
 							mem = m.memory
 							if t70 != 0 {
 								goto l0
 							}
-							t71 := m._strstr(v1, i32(42580))
+							t71 := m._strstr(v1, i32(42801))
 							mem = m.memory
 							if t71 != 0 {
 								goto l0
 							}
-							v4 = i32(39618)
-							t72 := m._strstr(v1, i32(42548))
+							v4 = i32(39839)
+							t72 := m._strstr(v1, i32(42769))
 							mem = m.memory
 							if t72 != 0 {
 								goto l0
 							}
-							t73 := m._strstr(v1, i32(42559))
+							t73 := m._strstr(v1, i32(42780))
 							mem = m.memory
-							p74 := i32(12090)
+							p74 := i32(12170)
 							if t73 != 0 {
-								p74 = i32(39618)
+								p74 = i32(39839)
 							}
 							v4 = p74
 							goto l0
 						}
 					}
-					v4 = i32(32102)
+					v4 = i32(32274)
 					goto l0
 				}
 				t31 := m._strchr(v5, i32(63))
@@ -68066,7 +68075,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				v1 = v3 - v5
 			l19:
 				store32(mem, uint64(uint32(v2))+68, uint32(v1))
-				v4 = i32(13896)
+				v4 = i32(13976)
 				if uint32(v1) < uint32(i32(2)) {
 					goto l0
 				}
@@ -68076,7 +68085,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t34 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+32, uint64(t34))
-				v4 = i32(33113)
+				v4 = i32(33293)
 				t35 := v2 + i32(32)
 				v1 = v0 + i32(264)
 				t36 := m._decode(t35, v1, i32(104))
@@ -68096,7 +68105,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						t38 := _iscntrl(v1 & i32(255))
 						mem = m.memory
 						if t38 != 0 {
-							v4 = i32(29133)
+							v4 = i32(29305)
 							goto l0
 						}
 						t39 := int32(mem[uint32(v4)])
@@ -68112,8 +68121,8 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				if v3 == 0 {
 					goto l23
 				}
-				v4 = i32(29087)
-				t40 := m._strncmp(v3, i32(42575), i32(4))
+				v4 = i32(29259)
+				t40 := m._strncmp(v3, i32(42796), i32(4))
 				mem = m.memory
 				if t40 != 0 {
 					goto l0
@@ -68138,7 +68147,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 			l24:
 				{
-					v4 = i32(29598)
+					v4 = i32(29770)
 					t44 := int32(mem[uint32(v1)])
 					v6 = t44
 					if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -68175,7 +68184,7 @@ l23:
 				goto l37
 			}
 			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m._snprintf(v1, i32(272), i32(18688), v2)
+			_ = m._snprintf(v1, i32(272), i32(18780), v2)
 			mem = m.memory
 			goto l38
 		}
@@ -68188,9 +68197,9 @@ l23:
 		store32(mem, uint64(uint32(v2))+20, uint32(t84))
 		store32(mem, uint64(uint32(v2))+16, uint32(v4))
 		t86 := v1
-		p85 := i32(11065)
+		p85 := i32(11145)
 		if v5 != 0 {
-			p85 = i32(11071)
+			p85 = i32(11151)
 		}
 		_ = m._snprintf(t86, i32(272), p85, v2+i32(16))
 	}
@@ -68362,16 +68371,16 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 			goto l0
 		}
 		v2 = v0 + i32(4)
-		t1 := m._strcasecmp(v2, i32(11338))
+		t1 := m._strcasecmp(v2, i32(11418))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._strcmp(v2, i32(43335))
+		t2 := m._strcmp(v2, i32(43515))
 		if t2 == 0 {
 			goto l0
 		}
 		{
-			t3 := m._strncmp(v2, i32(48164), i32(4))
+			t3 := m._strncmp(v2, i32(48344), i32(4))
 			if t3 == 0 {
 				goto l1
 			}
@@ -68379,7 +68388,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t4 := m._strspn(v2, i32(42764))
+			t4 := m._strspn(v2, i32(42985))
 			v3 = t4
 			if uint32(v3+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -68403,7 +68412,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t6 := m._strncmp(v2, i32(42939), i32(3))
+			t6 := m._strncmp(v2, i32(43201), i32(3))
 			if t6 > i32(0) {
 				goto l0
 			}
@@ -68420,7 +68429,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(5)
-			t8 := m._strspn(v2, i32(42764))
+			t8 := m._strspn(v2, i32(42985))
 			v0 = t8
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -68444,7 +68453,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t10 := m._strncmp(v2, i32(42939), i32(3))
+			t10 := m._strncmp(v2, i32(43201), i32(3))
 			if t10 > i32(0) {
 				goto l0
 			}
@@ -68461,7 +68470,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t12 := m._strspn(v2, i32(42764))
+			t12 := m._strspn(v2, i32(42985))
 			v0 = t12
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -68485,7 +68494,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t14 := m._strncmp(v2, i32(42939), i32(3))
+			t14 := m._strncmp(v2, i32(43201), i32(3))
 			if t14 > i32(0) {
 				goto l0
 			}
@@ -68502,7 +68511,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t16 := m._strspn(v2, i32(42764))
+			t16 := m._strspn(v2, i32(42985))
 			v0 = t16
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -68523,7 +68532,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t18 := m._strncmp(v2, i32(42939), i32(3))
+			t18 := m._strncmp(v2, i32(43201), i32(3))
 			if t18 > i32(0) {
 				goto l0
 			}
@@ -68577,7 +68586,7 @@ func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
 		store64(mem, uint32(v0+v6<<3+i32(9448)), uint64(v1))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2))
 		store32(mem, uint32(v4), uint32(v3))
-		_ = m._snprintf(v4+i32(16), i32(1034), i32(17565), v4)
+		_ = m._snprintf(v4+i32(16), i32(1034), i32(17657), v4)
 		mem = m.memory
 		{
 			t5 := int32(mem[uint64(uint32(v4))+16])
@@ -68641,7 +68650,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v3 = v0 + i32(4936)
-				t2 := m._strncmp(v3, i32(48217), i32(8))
+				t2 := m._strncmp(v3, i32(48397), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -68650,7 +68659,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v3, i32(48235), i32(9))
+			t3 := m._strncmp(v3, i32(48415), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -68701,7 +68710,7 @@ l0:
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+32, uint32(v0+i32(1404)))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(30148), v1+i32(32))
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(30320), v1+i32(32))
 		mem = m.memory
 		m._warn(v0, i32(0), v1+i32(112))
 		mem = m.memory
@@ -68729,7 +68738,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(18628), v1+i32(16))
+			m._rlk_trace(v4, i32(18720), v1+i32(16))
 			mem = m.memory
 			goto l4
 		}
@@ -68741,15 +68750,15 @@ l3:
 		mem = m.memory
 		v2 = t27
 		t29 := v1
-		p28 := i32(37739)
+		p28 := i32(37960)
 		if v4 == i32(27) {
-			p28 = i32(29247)
+			p28 = i32(29419)
 		}
 		store32(mem, uint64(uint32(t29))+12, uint32(p28))
 		store32(mem, uint64(uint32(v1))+8, uint32(v3))
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(v0+i32(1404)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(35226), v1)
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(35406), v1)
 		m._warn(v0, i32(1), v1+i32(112))
 	}
 l4:
@@ -68856,7 +68865,7 @@ l1:
 		store64(mem, uint32(v4+v7<<3+i32(9448)), uint64(v6))
 		store32(mem, uint64(uint32(v3))+4, uint32(v2))
 		store32(mem, uint32(v3), uint32(v9))
-		_ = m._snprintf(v3+i32(16), i32(1034), i32(17565), v3)
+		_ = m._snprintf(v3+i32(16), i32(1034), i32(17657), v3)
 		mem = m.memory
 		{
 			t15 := int32(mem[uint64(uint32(v3))+16])
@@ -68944,23 +68953,23 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			if v7 != 0 {
 				goto l1
 			}
-			v3 = i32(32155)
-			v2 = i32(48479)
+			v3 = i32(32327)
+			v2 = i32(48659)
 			goto l2
 		l1:
 			t9 := m._strlen(v3)
 			mem = m.memory
 			m._rlk_server_text(v0, v4+i32(32), i32(64), v3, t9)
 			mem = m.memory
-			v3 = i32(51678)
-			v2 = i32(52021)
+			v3 = i32(51913)
+			v2 = i32(52256)
 		}
 	l2:
 		store32(mem, uint64(uint32(v4))+28, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v3))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(32)))
 		store32(mem, uint64(uint32(v4))+16, uint32(v4+i32(96)))
-		_ = m._snprintf(v4+i32(208), i32(1024), i32(17698), v4+i32(16))
+		_ = m._snprintf(v4+i32(208), i32(1024), i32(17790), v4+i32(16))
 		mem = m.memory
 		t11 := int32(load32(mem, uint32(v0)))
 		v7 = t11
@@ -69049,7 +69058,7 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			store64(mem, uint32(v7+v2<<3+i32(9448)), uint64(v9))
 			store32(mem, uint32(v4), uint32(v8))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(208)))
-			_ = m._snprintf(v4+i32(1232), i32(1034), i32(17565), v4)
+			_ = m._snprintf(v4+i32(1232), i32(1034), i32(17657), v4)
 			mem = m.memory
 			{
 				t24 := int32(mem[uint64(uint32(v4))+1232])
@@ -69167,7 +69176,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(32297)
+	v3 = i32(32477)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -69322,7 +69331,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(9794))
+					t16 := m._strspn(v18, i32(9874))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -69335,13 +69344,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(55456)
+						return i32(55712)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(55728))))
+						t17 := int32(load32(mem, uint32(v3+i32(55984))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -69371,7 +69380,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(55736))))
+							t22 := int64(load64(mem, uint32(v3+i32(55992))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -69381,7 +69390,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(55456)
+							return i32(55712)
 						}
 					}
 				l16:
@@ -69389,7 +69398,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(55456)
+					return i32(55712)
 				}
 			l19:
 				v12 = v18 + v14
@@ -69398,7 +69407,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(55456)
+				v3 = i32(55712)
 				if v7 != v0 {
 					goto l0
 				}
@@ -69435,7 +69444,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(55520)
+		v3 = i32(55776)
 		if v8 == 0 {
 			goto l0
 		}
@@ -69534,7 +69543,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(10897), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(10977), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -69606,11 +69615,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(47107))
+			t6 := m._strstr(v2, i32(47287))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(39475))
+			t7 := m._strstr(v2, i32(39696))
 			if t7 != 0 {
 				goto l3
 			}
@@ -69644,13 +69653,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(52021)
+	p3 := i32(52256)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(48213)
+		p3 = i32(48393)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(55728)
+		p5 = i32(55984)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -69681,7 +69690,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(64392))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(64648))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -69756,11 +69765,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(55772))))
+			t6 := int32(load32(mem, uint32(v3+i32(56028))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(55768))])
+			t7 := int32(mem[uint32(v3+i32(56024))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(55764))))
+			t8 := int32(load32(mem, uint32(v3+i32(56020))))
 			v6 = t8
 			goto l9
 		}
@@ -69962,7 +69971,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(55850))])
+				t45 := int32(mem[uint32(v7+i32(56106))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -70034,7 +70043,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(55850))])
+			t52 := int32(mem[uint32(v5+i32(56106))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -70234,7 +70243,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(55856))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(56112))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -70656,7 +70665,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(42713))])
+							t59 := int32(mem[uint32(t58+v4+i32(42934))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -70704,7 +70713,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(42713))])
+					t68 := int32(mem[uint32(v6+i32(42934))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -70773,7 +70782,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(56)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(55872))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56128))))
 		v1 = t0
 	}
 l0:
@@ -70784,10 +70793,10 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(32)
 	m.___stack_pointer = v3
-	t1 := m._strspn(v2, i32(39480))
+	t1 := m._strspn(v2, i32(39701))
 	t2 := v2
 	v4 = t1
-	t3 := m._strncmp(v2+v4, i32(47248), i32(3))
+	t3 := m._strncmp(v2+v4, i32(47428), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -70801,7 +70810,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m._strspn(v4, i32(39399))
+	t7 := m._strspn(v4, i32(39620))
 	v7 = t7
 	mem := m.memory
 	{
@@ -70809,7 +70818,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(42750))
+		t9 := m._strspn(v4+i32(1), i32(42971))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -70828,7 +70837,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m._strspn(v8, i32(42764))
+		t14 := m._strspn(v8, i32(42985))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -70877,7 +70886,7 @@ l1:
 				}
 			l6:
 				v8 = v4 + v7
-				t17 := m._strcmp(v8, i32(42691))
+				t17 := m._strcmp(v8, i32(42912))
 				mem = m.memory
 				if t17 == 0 {
 					goto l7
@@ -70889,37 +70898,37 @@ l1:
 				}
 				v9 = i32(1)
 				if v10 == i32(47) {
-					p20 := i32(52021)
+					p20 := i32(52256)
 					if v6 != 0 {
-						p20 = i32(42434)
+						p20 = i32(42655)
 					}
 					v6 = p20
 					v9 = i32(1)
-					t21 := m._strspn(v8+i32(1), i32(42764))
+					t21 := m._strspn(v8+i32(1), i32(42985))
 					mem = m.memory
 					t22 := int32(mem[uint32(t21+v8+i32(1))])
 					if t22 == 0 {
 						goto l10
 					}
 					v10 = v7
-					v8 = i32(48290)
+					v8 = i32(48470)
 					goto l9
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(52021)
+			p19 := i32(52256)
 			if v6 != 0 {
-				p19 = i32(42434)
+				p19 = i32(42655)
 			}
 			v6 = p19
-			v8 = i32(48290)
+			v8 = i32(48470)
 			goto l9
 		}
 	l7:
-		p23 := i32(52021)
+		p23 := i32(52256)
 		if v6 != 0 {
-			p23 = i32(42434)
+			p23 = i32(42655)
 		}
 		v6 = p23
 	}
@@ -70933,7 +70942,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m._snprintf(v0, v1, i32(17785), v3)
+	_ = m._snprintf(v0, v1, i32(17877), v3)
 	m.___stack_pointer = v3 + i32(32)
 	t25 := v9
 	var p26 int32
@@ -70943,7 +70952,7 @@ l9:
 	return t25 | p26
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(9790))
+	t0 := m._strcmp(v0, i32(9870))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -70974,7 +70983,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(11117)
+			v7 = i32(11197)
 			goto l1
 		}
 	l0:
@@ -71003,19 +71012,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(52019))
+			t8 := m._strspn(v3, i32(52254))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(52019))
+				t10 := m._strspn(v3, i32(52254))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(39322), i32(3))
+				t11 := m._strncmp(v11, i32(39543), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(39335))
+				t12 := m._strspn(v11+i32(3), i32(39556))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -71026,19 +71035,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(40246))
+							t14 := m._behind_name(v3, i32(40467))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(17309))
+							t15 := m._behind_name(v3, i32(17401))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(34641)
+						v3 = i32(34821)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -71051,10 +71060,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(48248))
+					t17 := m._strspn(v3, i32(48428))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(51638), i32(7))
+						t18 := m._strncmp(v11, i32(51873), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -71063,7 +71072,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(39335))
+							t23 := m._strspn(v11, i32(39556))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -71077,10 +71086,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(39335))
+						t22 := m._strspn(v11, i32(39556))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(42690), i32(2))
+							t25 := m._strncmp(v11+v12, i32(42911), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -71095,7 +71104,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(17413)
+					v3 = i32(17505)
 				}
 			l7:
 				t27 := m._complain(v4, v3, i32(0))
@@ -71130,7 +71139,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(47248))
+	t0 := m._strstr(v0, i32(47428))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -71170,7 +71179,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(51233))
+			t7 := m._strspn(v3, i32(51468))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -71228,7 +71237,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(51739), v3)
+		t3 := m._snprintf(v5, i32(256), i32(51974), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -71263,13 +71272,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m._strspn(v6, i32(39335))
+			t3 := m._strspn(v6, i32(39556))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(42690), i32(2))
+			t4 := m._strncmp(v6+v5, i32(42911), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -71398,7 +71407,7 @@ l29:
 				l15:
 					{
 						t38 := int32(load32(mem, uint32(v9)))
-						t39 := m._strcmp(t38, i32(9790))
+						t39 := m._strcmp(t38, i32(9870))
 						mem = m.memory
 						if t39 == 0 {
 							goto l14
@@ -71438,10 +71447,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m._strstr(v7, i32(47248))
+											t47 := m._strstr(v7, i32(47428))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m._strstr(v7, i32(47248))
+												t52 := m._strstr(v7, i32(47428))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m._strrchr(v5, i32(64))
@@ -71454,7 +71463,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m._strcspn(v5, i32(47097))
+														t55 := m._strcspn(v5, i32(47277))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -71478,7 +71487,7 @@ l29:
 												l25:
 													m._free(v7)
 													mem = m.memory
-													t57 := m._complain(v0, i32(36102), i32(0))
+													t57 := m._complain(v0, i32(36282), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -71490,13 +71499,13 @@ l29:
 											m._free(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m._complain(v0, i32(40008), i32(0))
+												t51 := m._complain(v0, i32(40229), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m._complain(v0, i32(39962), v2)
+											t49 := m._complain(v0, i32(40183), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -71520,7 +71529,7 @@ l29:
 								goto l17
 							}
 						}
-						t43 := m._complain(v0, i32(11266), i32(0))
+						t43 := m._complain(v0, i32(11346), i32(0))
 						mem = m.memory
 						v5 = t43
 						goto l17
@@ -71529,7 +71538,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m._complain(v0, i32(50833), i32(0))
+					t62 := m._complain(v0, i32(51013), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -71539,13 +71548,13 @@ l29:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(9790))
+					t34 := m._strcmp(t33, i32(9870))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(40260), i32(0))
+						t36 := m._complain(v0, i32(40481), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -71561,7 +71570,7 @@ l29:
 			}
 		l12:
 			{
-				t63 := m._strdup(i32(9790))
+				t63 := m._strdup(i32(9870))
 				mem = m.memory
 				v5 = t63
 				if v5 != 0 {
@@ -71625,14 +71634,14 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 		}
 		v0 = v0 + (v3+i32(-1))<<2
 		t2 := int32(load32(mem, uint32(v0)))
-		t3 := m._strcmp(t2, i32(9790))
+		t3 := m._strcmp(t2, i32(9870))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m._complain(v1, i32(50833), i32(0))
+		t5 := m._complain(v1, i32(51013), i32(0))
 		v2 = t5
 	}
 l0:
@@ -71655,7 +71664,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(30821), v4+i32(64))
+			t1 := m._sscanf(v1, i32(30993), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -71677,7 +71686,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(9790))
+					t6 := m._strcmp(t5, i32(9870))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -71713,13 +71722,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(18688), v4)
+		_ = m._snprintf(v2, v3, i32(18780), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(52021)
+		p14 := i32(52256)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -71732,7 +71741,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(51739), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(51974), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -71748,13 +71757,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(52021)
+		p22 := i32(52256)
 		if v8 != 0 {
-			p22 = i32(51814)
+			p22 = i32(52049)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(18008), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(18100), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -71885,7 +71894,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(42501), v1, i32(6))
+			t1 := m._memchr(i32(42722), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -71919,13 +71928,13 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strspn(v0, i32(39480))
+		t0 := m._strspn(v0, i32(39701))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m._strncmp(v0, i32(47248), i32(3))
+			t1 := m._strncmp(v0, i32(47428), i32(3))
 			if t1 != 0 {
-				t2 := m._strncmp(v0, i32(47101), i32(5))
+				t2 := m._strncmp(v0, i32(47281), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -71974,12 +71983,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(39467), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(39688), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(9775))
+				t7 := m._strspn(v6, i32(9855))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -72012,19 +72021,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(39480))
+				t14 := m._strspn(v2, i32(39701))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m._strncmp(v2, i32(47248), i32(3))
+				t15 := m._strncmp(v2, i32(47428), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m._strncmp(v2, i32(47101), i32(5))
+				t16 := m._strncmp(v2, i32(47281), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -72066,7 +72075,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m._memchr(i32(42501), v8<<24>>24, i32(6))
+			t22 := m._memchr(i32(42722), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -72085,7 +72094,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m._memchr(i32(42501), v7, i32(6))
+					t24 := m._memchr(i32(42722), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -72115,7 +72124,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m._memchr(i32(42501), v6, i32(6))
+				t28 := m._memchr(i32(42722), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -72374,11 +72383,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m._strspn(v2, i32(42764))
+			t81 := m._strspn(v2, i32(42985))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m._strspn(v2, i32(47252))
+				t82 := m._strspn(v2, i32(47432))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -72450,7 +72459,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(42501), v4, i32(6))
+				t4 := m._memchr(i32(42722), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -72521,7 +72530,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(42775))
+		t3 := m._strspn(v1, i32(42996))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -72568,11 +72577,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(56124))))
+	t2 := int32(load32(mem, uint32(v6+i32(56380))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(56120))))
+			t3 := int32(load32(mem, uint32(v6+i32(56376))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -72586,96 +72595,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29788), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29960), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(57680)
+						v1 = i32(57936)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(16125), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(16217), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(57684)
+						v1 = i32(57940)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32914), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(33094), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(57688)
+						v1 = i32(57944)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32324), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32504), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(57692)
+						v1 = i32(57948)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32278), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32458), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(57696)
+						v1 = i32(57952)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30537), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30709), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(57700)
+						v1 = i32(57956)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47095), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47275), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(57704)
+						v1 = i32(57960)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45140), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45320), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(29723)
+						v1 = i32(29895)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(57708)
+					v1 = i32(57964)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(29723)
+					p18 := i32(29895)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -72700,9 +72709,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(35672)
+						p23 := i32(35852)
 						if v2 != 0 {
-							p23 = i32(29574)
+							p23 = i32(29746)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -72714,12 +72723,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(35672)
+							p25 = i32(35852)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(29574)
+					v1 = i32(29746)
 					goto l7
 				}
 			default:
@@ -72734,17 +72743,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(46838)
+				v1 = i32(47018)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(56148))))
+			t4 := int32(load32(mem, uint32(v1+i32(56404))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(56152)
+				v1 = v1 + i32(56408)
 				v8 = i64(0)
 			l6:
 				{
@@ -72752,7 +72761,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56164))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56420))))
 						v1 = t8
 						goto l7
 					}
@@ -72813,19 +72822,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(52021)
+		p1 := i32(52256)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(15977)
+			p1 = i32(16069)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(15977)
+			p2 = i32(16069)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(56132)
+		v8 = v7 + i32(56388)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(56124))))
+		t3 := int32(load32(mem, uint32(v7+i32(56380))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -72835,11 +72844,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(56144))))
+				t6 := int32(load32(mem, uint32(v9+i32(56400))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(56136))))
+					t8 := int32(load32(mem, uint32(v9+i32(56392))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -72854,7 +72863,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(17641), v4)
+				_ = m._snprintf(v2, v3, i32(17733), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -72862,11 +72871,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(56136))))
+				t12 := int32(load32(mem, uint32(v0+i32(56392))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(56140))))
+				t13 := int32(load32(mem, uint32(v0+i32(56396))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -72875,7 +72884,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(17880), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(17972), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -72903,11 +72912,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(56120))))
+		t0 := int32(load32(mem, uint32(v0+i32(56376))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(56124))))
+		t1 := int32(load32(mem, uint32(v0+i32(56380))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -72919,9 +72928,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(56120))))
+		t0 := int32(load32(mem, uint32(v3+i32(56376))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(56124))))
+			t2 := int32(load32(mem, uint32(v3+i32(56380))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -72942,12 +72951,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(56124))))
+		t1 := int32(load32(mem, uint32(v3+i32(56380))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56128))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56384))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -72960,9 +72969,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(56120))))
+		t0 := int32(load32(mem, uint32(v2+i32(56376))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(56124))))
+			t2 := int32(load32(mem, uint32(v2+i32(56380))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -72970,7 +72979,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(57552))))
+			t5 := int32(load32(mem, uint32(v2+i32(57808))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -72983,13 +72992,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(56124))))
+		t1 := int32(load32(mem, uint32(v2+i32(56380))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56128))))
-	t9 := m._memcmp(v1+v2, v2+i32(57552), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56384))))
+	t9 := m._memcmp(v1+v2, v2+i32(57808), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -73001,9 +73010,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(56124))))
+	t1 := int32(load32(mem, uint32(v0+i32(56380))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(56128))))
+	t2 := int32(load32(mem, uint32(v0+i32(56384))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -73019,7 +73028,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(51814), i32(2))
+		t4 := m._strncmp(v1, i32(52049), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -73031,7 +73040,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(56112)
+	v2 = i32(56368)
 	v3 = i32(0)
 l1:
 	{
@@ -73047,7 +73056,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(51814), i32(2))
+			t5 := m._strncmp(v4, i32(52049), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -73102,7 +73111,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(39579), v4)
+				t3 := m._sprintf(v0, i32(39800), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -73155,13 +73164,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(57728), v6, i32(17))
+		t2 := m._memchr(i32(57984), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(57728) < i32(0) {
+		if v7-i32(57984) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -73169,23 +73178,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(57728), v7, i32(17))
+		t4 := m._memchr(i32(57984), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(57728)
+		v7 = v7 - i32(57984)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(57728), v6, i32(17))
+		t5 := m._memchr(i32(57984), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(57728)) << 4
+			p7 = (v4 - i32(57984)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -73209,13 +73218,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(14380)
+	v1 = i32(14472)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(57860))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58116))))
 		v1 = t0
 	}
 l0:
@@ -73223,13 +73232,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(29869)
+	v1 = i32(30041)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(57792))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58048))))
 		v1 = t0
 	}
 l0:
@@ -73237,12 +73246,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(29869)
+	v1 = i32(30041)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(57760))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58016))))
 		v1 = t0
 	}
 l0:
@@ -73270,19 +73279,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(14380)
+	v3 = i32(14472)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(57860))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(58116))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(18688), v2)
+	t2 := m._rlk_error(v0, v1, i32(18780), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -73295,7 +73304,7 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(61588)
+	return i32(61844)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
@@ -73306,7 +73315,7 @@ func (m *Module) XstatusText(v0 int32) int32 {
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61584))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61840))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -73315,24 +73324,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(63664)))+129])
+	t1 := int32(mem[uint64(uint32(i32(63920)))+129])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(138)
 	}
-	store32(mem, uint64(uint32(i32(63664)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(63664)))+130])
+	store32(mem, uint64(uint32(i32(63920)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(63920)))+130])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(139)
 	}
-	store32(mem, uint64(uint32(i32(63664)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(63664)))+128])
+	store32(mem, uint64(uint32(i32(63920)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(63920)))+128])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(140)
 	}
-	store32(mem, uint64(uint32(i32(63664)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(63920)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -73341,15 +73350,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(63664)))+131])
-			t9 := m._rlk_client_new(i32(62612), t7, i32(0), i32(0), i32(63664), t8, i32(61584))
+			t8 := int32(mem[uint64(uint32(i32(63920)))+131])
+			t9 := m._rlk_client_new(i32(62868), t7, i32(0), i32(0), i32(63920), t8, i32(61840))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			store32(mem, uint32(t10+i32(55568)), uint32(i32(141)))
 			goto l1
 		}
@@ -73380,20 +73389,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(63664)))+131])
-			t15 := m._rlk_client_new(i32(62612), t13, v2, v3+i32(1), i32(63664), t14, i32(61584))
+			t14 := int32(mem[uint64(uint32(i32(63920)))+131])
+			t15 := m._rlk_client_new(i32(62868), t13, v2, v3+i32(1), i32(63920), t14, i32(61840))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			store32(mem, uint32(t16+i32(55568)), uint32(i32(141)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(61584))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(61840))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -73408,14 +73417,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(63664)))+131])
-			t23 := m._rlk_client_new(i32(62612), t21, v0, v1, i32(63664), t22, i32(61584))
+			t22 := int32(mem[uint64(uint32(i32(63920)))+131])
+			t23 := m._rlk_client_new(i32(62868), t21, v0, v1, i32(63920), t22, i32(61840))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			store32(mem, uint32(t24+i32(55568)), uint32(i32(141)))
 		}
 	l4:
@@ -73466,10 +73475,10 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	t0 := m._redlock_strerror(i32(0))
-	t1 := m._strcmp(i32(61588), t0)
+	t1 := m._strcmp(i32(61844), t0)
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(61588)
+		p2 = i32(61844)
 	}
 	return p2
 }
@@ -73478,7 +73487,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -73495,16 +73504,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_leave_kept()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 	_ = m._redlock_client_close(t0, i32(142), i32(0))
 }
 func (m *Module) fn794(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 	t1 := m._redlock_client_drain(t0, i32(143), v0)
-	t2 := m._rlk_error_of_status(i32(61584), t1)
+	t2 := m._rlk_error_of_status(i32(61840), t1)
 	return t2
 }
 func (m *Module) fn796(v0, v1, v2, v3 int32) {
@@ -73523,8 +73532,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(144), v2, i32(61584))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(144), v2, i32(61840))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -73555,25 +73564,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(144), v2, i32(61584))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(144), v2, i32(61840))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(61584))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(61840))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(144), v2, i32(61584))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(144), v2, i32(61840))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -73587,7 +73596,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(14089))
+	m._host_notify(v3, i32(9), i32(-9), i32(14181))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -73598,7 +73607,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -73612,7 +73621,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -73620,7 +73629,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -73634,7 +73643,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			t2 := m._redlock_peek(t1, v0, v1, i32(145), v2)
 			mem = m.memory
 			v0 = t2
@@ -73643,12 +73652,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(61584), i32(-1), i32(11003), v3)
+			t3 := m._rlk_error(i32(61840), i32(-1), i32(11083), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(61584), v0)
+		t4 := m._rlk_error_of_status(i32(61840), v0)
 		v1 = t4
 	}
 l1:
@@ -73672,7 +73681,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m._strcmp(v2+i32(16), i32(38095))
+		t2 := m._strcmp(v2+i32(16), i32(38316))
 		v6 = t2
 		_ = m._rlk_error_of_status(v4+i32(8), v1)
 		var p4 int32
@@ -73695,7 +73704,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62612))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -73766,7 +73775,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 		_ = m._rlk_cluster_deliver(t5 + i32(272))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -73869,7 +73878,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 		v7 = t15
 		{
 			{
@@ -73877,9 +73886,9 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 					goto l6
 				}
 				t16 := int32(mem[uint32(v7+i32(61508))])
-				p17 := i32(29957)
+				p17 := i32(30129)
 				if t16 != 0 {
-					p17 = i32(31226)
+					p17 = i32(31398)
 				}
 				v7 = p17
 				goto l7
@@ -73891,7 +73900,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 		}
 	l7:
 		store32(mem, uint32(v4), uint32(v7))
-		_ = m._rlk_error(v4+i32(8), v2, i32(18688), v4)
+		_ = m._rlk_error(v4+i32(8), v2, i32(18780), v4)
 		m._rlk_explain_nodes(v4+i32(8), v3)
 		m._host_notify(v0, v1, v2, v4+i32(8)|i32(4))
 		goto l8
@@ -73908,7 +73917,7 @@ func (m *Module) _rlk_leases_leave_kept() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62616))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -73940,11 +73949,11 @@ func (m *Module) _rlk_leases_leave_kept() {
 				store32(mem, uint64(uint32(v1))+56, uint32(i32(-10)))
 				t6 := int32(load32(mem, uint64(uint32(v1))+8))
 				v3 = t6
-				t7 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+				t7 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 				t8 := m._rlk_drain_strerror(t7, i32(-10))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(t8))
-				_ = m._rlk_error(v0+i32(8), i32(-10), i32(18688), v0)
+				_ = m._rlk_error(v0+i32(8), i32(-10), i32(18780), v0)
 				mem = m.memory
 				m._rlk_explain_nodes(v0+i32(8), i32(0))
 				mem = m.memory
@@ -73975,7 +73984,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(61584), i32(-2))
+					_ = m._rlk_error_of_status(i32(61840), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -74037,11 +74046,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+56, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(63664)+i32(208))))
+		t11 := int64(load64(mem, uint32(i32(63920)+i32(208))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(63664)+i32(216))))
+				t12 := int32(load32(mem, uint32(i32(63920)+i32(216))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -74050,30 +74059,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(63664)+i32(164))))
+						t13 := int32(load32(mem, uint32(i32(63920)+i32(164))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(63664)+i32(184))])
+						t14 := int32(mem[uint32(i32(63920)+i32(184))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(63664)+i32(197))])
+						t15 := int32(mem[uint32(i32(63920)+i32(197))])
 						if t15&i32(255) == 0 {
 							m._redlock_semaphore_options_init_sized(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(146)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(147)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(61584)))
-							t17 := int64(load64(mem, uint32(i32(63664)+i32(140))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(61840)))
+							t17 := int64(load64(mem, uint32(i32(63920)+i32(140))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(63664)+i32(152))))
+							t18 := int64(load64(mem, uint32(i32(63920)+i32(152))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(63664)+i32(160))))
+							t19 := int32(load16(mem, uint32(i32(63920)+i32(160))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(63664)+i32(200))))
+							t20 := int64(load64(mem, uint32(i32(63920)+i32(200))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(63664)+i32(220))])
+							t21 := int32(mem[uint32(i32(63920)+i32(220))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -74081,10 +74090,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(63664)+i32(216))))
+							t27 := int32(load32(mem, uint32(i32(63920)+i32(216))))
 							t28 := m._redlock_semaphore_new(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -74092,7 +74101,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m._rlk_error(i32(61584), i32(-1), i32(37643), i32(0))
+					t16 := m._rlk_error(i32(61840), i32(-1), i32(37864), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -74100,33 +74109,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(63664)+i32(184))])
+				t29 := int32(mem[uint32(i32(63920)+i32(184))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(63664)+i32(164))))
+				t30 := int32(load32(mem, uint32(i32(63920)+i32(164))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m._rlk_error(i32(61584), i32(-1), i32(48614), i32(0))
+				t31 := m._rlk_error(i32(61840), i32(-1), i32(48794), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(63664)+i32(176)), uint32(i32(149)))
-			store32(mem, uint32(i32(63664)+i32(172)), uint32(i32(150)))
-			store32(mem, uint32(i32(63664)+i32(192)), uint32(i32(61584)))
-			store32(mem, uint32(i32(63664)+i32(180)), uint32(v5))
-			t32 := int32(mem[uint32(i32(63664)+i32(220))])
-			t34 := i32(63664) + i32(188)
+			store32(mem, uint32(i32(63920)+i32(176)), uint32(i32(149)))
+			store32(mem, uint32(i32(63920)+i32(172)), uint32(i32(150)))
+			store32(mem, uint32(i32(63920)+i32(192)), uint32(i32(61840)))
+			store32(mem, uint32(i32(63920)+i32(180)), uint32(v5))
+			t32 := int32(mem[uint32(i32(63920)+i32(220))])
+			t34 := i32(63920) + i32(188)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(151)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
-			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(63664)+i32(136))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(63920)+i32(136))
 			mem = m.memory
 			v6 = t36
 		}
@@ -74144,7 +74153,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(48)), uint32(v0))
 		t37 := int64(load64(mem, uint32(v5)))
 		store64(mem, uint32(v5+i32(40)), uint64(t37))
-		t38 := int32(mem[uint32(i32(63664)+i32(220))])
+		t38 := int32(mem[uint32(i32(63920)+i32(220))])
 		mem[uint64(uint32(v5))+30] = byte(t38)
 	}
 l4:
@@ -74363,7 +74372,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l2:
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 				_ = m._rlk_cluster_deliver(t6 + i32(272))
 				mem = m.memory
 				t8 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -74424,11 +74433,11 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				goto l12
 			}
 		l3:
-			t21 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t21 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			t22 := m._rlk_drain_strerror(t21, v3)
 			mem = m.memory
 			store32(mem, uint32(v2), uint32(t22))
-			t23 := m._rlk_error(i32(61584), v3, i32(18688), v2)
+			t23 := m._rlk_error(i32(61840), v3, i32(18780), v2)
 			mem = m.memory
 			v3 = t23
 			goto l13
@@ -74522,8 +74531,8 @@ func (m *Module) fn818(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(62616)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62616))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(62872)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -74532,7 +74541,7 @@ func (m *Module) fn818(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+62616, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+62872, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -74631,8 +74640,8 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(62616)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62616))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(62872)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -74641,7 +74650,7 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+62616, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+62872, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -74784,7 +74793,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 			_ = m._rlk_cluster_deliver(t3 + i32(272))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -74799,7 +74808,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m._rlk_error_of_status(i32(61584), v1)
+	t8 := m._rlk_error_of_status(i32(61840), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -74979,7 +74988,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func _rlk_loop() int32 {
-	return i32(62620)
+	return i32(62876)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -75049,7 +75058,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(62640)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(62896)), uint32(v1))
 l0:
 	return v3
 }
@@ -75108,7 +75117,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(63664)
+		v4 = v3 + i32(63920)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -75117,7 +75126,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(63668)
+		v4 = v3 + i32(63924)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -75126,7 +75135,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(63672)
+		v4 = v3 + i32(63928)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -75135,7 +75144,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(63676)
+		v4 = v3 + i32(63932)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -75164,7 +75173,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(62640))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(62896))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -75194,7 +75203,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62620))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62876))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -75205,14 +75214,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62636))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+62636, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62892, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -75232,7 +75241,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62636))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -75241,9 +75250,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62632))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62888))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+62628))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -75262,7 +75271,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62628))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -75284,7 +75293,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62624))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62880))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -75295,7 +75304,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62620))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62876))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -75306,14 +75315,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62636))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+62636, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+62892, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -75333,7 +75342,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+62636))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -75342,9 +75351,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+62632))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+62888))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+62628))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -75369,7 +75378,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.___tls_base+i32(64392)), uint32(i32(29)))
+		store32(m.memory, uint32(m.___tls_base+i32(64648)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -75437,13 +75446,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+30441))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+30613))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+30449))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+30621))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+30457))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+30629))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+30462))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+0x77aa))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -75545,12 +75554,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(52021)
+	v1 = i32(52256)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(57936))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(58192))))
 		v1 = t0
 	}
 l0:
@@ -75564,29 +75573,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(63664)), uint32(i32(224)))
-	m._redlock_options_init_sized(i32(63664), i32(128))
-	m._redlock_lock_options_init_sized(i32(63800), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+63872, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(63920)), uint32(i32(224)))
+	m._redlock_options_init_sized(i32(63920), i32(128))
+	m._redlock_lock_options_init_sized(i32(64056), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+64128, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(34708)
+	v1 = i32(34888)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(57940))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(58196))))
 		switch t0 {
 		case 1:
-			return i32(46858)
+			return i32(47038)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(32906)
+			return i32(33086)
 		case 5:
-			return i32(30137)
+			return i32(30309)
 		default:
-			v1 = i32(32162)
+			v1 = i32(32334)
 			fallthrough
 		case 0:
 			return v1
@@ -75602,7 +75611,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(63664), v1, i32(0), i32(158))
+			t0 := m._rlk_option_parse(v0, i32(63920), v1, i32(0), i32(158))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -75612,23 +75621,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(34708)
+		v3 = i32(34888)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(57940))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(58196))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(46858)
+				return i32(47038)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(32906)
+				return i32(33086)
 			case 5:
-				return i32(30137)
+				return i32(30309)
 			default:
-				return i32(32162)
+				return i32(32334)
 			}
 		}
 	l2:
@@ -75636,10 +75645,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+63832, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64088, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(29214)
+			v3 = i32(29386)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -75647,8 +75656,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(57944))))
-		store32(mem, uint32(t4+i32(63664)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(58200))))
+		store32(mem, uint32(t4+i32(63920)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -75688,23 +75697,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(34708)
+		v6 = i32(34888)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(57940))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(58196))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(46858)
+				return i32(47038)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(32906)
+				return i32(33086)
 			case 5:
-				return i32(30137)
+				return i32(30309)
 			default:
-				return i32(32162)
+				return i32(32334)
 			}
 		}
 	l0:
@@ -75713,7 +75722,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(57944))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(58200))))
 			v7 = t8
 			switch v7 + i32(-200) {
 			case 0, 8:
@@ -75737,33 +75746,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(29557)
+		v6 = i32(29729)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(34708)
+		v6 = i32(34888)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(57940))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(58196))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(46858)
+				return i32(47038)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(32906)
+				return i32(33086)
 			case 5:
-				return i32(30137)
+				return i32(30309)
 			default:
-				return i32(32162)
+				return i32(32334)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(57944))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(57948))))
-		memory_copy(mem, uint32(t11+i32(63664)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(58200))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(58204))))
+		memory_copy(mem, uint32(t11+i32(63920)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -75771,25 +75780,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(34708)
+	v2 = i32(34888)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(57940))))
+		t0 := int32(load32(mem, uint32(v3+i32(58196))))
 		switch t0 {
 		case 1:
-			return i32(46858)
+			return i32(47038)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(30137)
+			return i32(30309)
 		default:
-			return i32(32162)
+			return i32(32334)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(57944))))
-			t3 := t2 + i32(63664)
+			t2 := int32(load32(mem, uint32(v3+i32(58200))))
+			t3 := t2 + i32(63920)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -75803,24 +75812,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(34708)
+	v1 = i32(34888)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(57940))))
+		t0 := int32(load32(mem, uint32(v2+i32(58196))))
 		switch t0 {
 		case 1:
-			return i32(46858)
+			return i32(47038)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56112)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(32906)
+			return i32(33086)
 		default:
-			return i32(32162)
+			return i32(32334)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(57944))))
-			mem[uint32(t2+i32(63664))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(58200))))
+			mem[uint32(t2+i32(63920))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -75839,7 +75848,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(15981))
+		t2 := m._rlk_reason_about(v0, i32(16073))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -75866,7 +75875,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(15981))
+		t3 := m._rlk_reason_about(v0, i32(16073))
 		v0 = t3
 	}
 l1:
@@ -76005,7 +76014,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(18688), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(18780), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -76051,7 +76060,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(58580) {
+			if v0 != i32(58836) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -76114,7 +76123,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(58576)))
+	store32(m.memory, uint32(v0), uint32(i32(58832)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -76146,7 +76155,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(48784), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(48964), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -76217,7 +76226,7 @@ func (m *Module) _rlk_tls_explain(v0, v1, v2, v3 int32) int32 {
 		mem = m.memory
 		v0 = t3
 		store32(mem, uint32(v4), uint32(v5))
-		m._rlk_node_error_set(v3, v0, i32(18665), v4)
+		m._rlk_node_error_set(v3, v0, i32(18757), v4)
 		v5 = i32(1)
 	}
 l0:
@@ -76243,27 +76252,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+63888))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
 	store32(mem, uint64(uint32(v0))+20, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+63892))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(368), i32(61424), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(368), i32(61680), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+63892))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(63892)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(64148)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+63892))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -76271,7 +76280,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+63892, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+64148, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -76295,12 +76304,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+63892))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
-		m._rlk_timer_stop(t5+i32(368), i32(61424))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		m._rlk_timer_stop(t5+i32(368), i32(61680))
 	}
 }
 func (m *Module) fn910(v0 int32, v1 int64) {
@@ -76309,18 +76318,18 @@ func (m *Module) fn910(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+63888))
-	store32(mem, uint64(uint32(i32(0)))+63888, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+62612))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
+	store32(mem, uint64(uint32(i32(0)))+64144, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
 	m._rlk_timer_set(t2+i32(368), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+63892))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+63888))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -76352,7 +76361,7 @@ func (m *Module) fn910(v0 int32, v1 int64) {
 					t10 := m._rlk_wait_why(v6, v2+i32(8))
 					mem = m.memory
 					v7 = t10
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+63888))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
 					v3 = t11
 					if v7 == i32(-1) {
 						goto l1
@@ -76416,7 +76425,7 @@ func (m *Module) fn910(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+63888))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
 			t18 := int32(load32(mem, uint64(uint32(v5))+20))
 			v0 = t17 - t18
 			if uint32(v0) < uint32(i32(2)) {
@@ -76512,74 +76521,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(326624)
+		v2 = t2 - i32(326880)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+64368))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+64380, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+64372, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+64636, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+64628, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+64368, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+64388, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+64340, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64624, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+64644, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64596, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+64348, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+64344, uint32(i32(326624)))
-		store32(mem, uint64(uint32(i32(0)))+63912, uint32(i32(326624)))
-		store32(mem, uint64(uint32(i32(0)))+63932, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+63928, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+64604, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+64600, uint32(i32(326880)))
+		store32(mem, uint64(uint32(i32(0)))+64168, uint32(i32(326880)))
+		store32(mem, uint64(uint32(i32(0)))+64188, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+64184, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(63956)
-			v4 = v3 + i32(63944)
+			t4 := v3 + i32(64212)
+			v4 = v3 + i32(64200)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(63936)
+			v5 = v3 + i32(64192)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(63948)), uint32(v5))
-			t6 := v3 + i32(63964)
-			v5 = v3 + i32(63952)
+			store32(mem, uint32(v3+i32(64204)), uint32(v5))
+			t6 := v3 + i32(64220)
+			v5 = v3 + i32(64208)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(63972)
-			v4 = v3 + i32(63960)
+			t7 := v3 + i32(64228)
+			v4 = v3 + i32(64216)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(63968)), uint32(v4))
+			store32(mem, uint32(v3+i32(64224)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(326624)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(326624)) & i32(15)
+		if (i32(326880)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(326880)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(326624) + v3
+		v4 = i32(326880) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+64384))
-		store32(mem, uint64(uint32(i32(0)))+63924, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+63908, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+63920, uint32(v4))
-		store32(mem, uint64(uint32(i32(326624)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
+		store32(mem, uint64(uint32(i32(0)))+64180, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
+		store32(mem, uint64(uint32(i32(326880)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -76592,7 +76601,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -76622,7 +76631,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(64200))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(64456))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -76706,7 +76715,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(64200))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(64456))))
 						v3 = t77
 					}
 				l29:
@@ -76751,7 +76760,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -76796,7 +76805,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -76810,7 +76819,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -76821,7 +76830,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -76829,7 +76838,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -76848,7 +76857,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(64200))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(64456))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -76905,7 +76914,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -76963,17 +76972,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(63944))))
+								t26 := int32(load32(mem, uint32(v0+i32(64200))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(63936)
+								v0 = v0 + i32(64192)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+63896, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -76994,8 +77003,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(63936)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+								v2 = v8<<3 + i32(64192)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 								v4 = t31
 								{
 									{
@@ -77004,7 +77013,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+63896, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -77019,25 +77028,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+63916, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+63904, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+64160, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(63944))))
+					t14 := int32(load32(mem, uint32(v0+i32(64200))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(63936)
+						v0 = v0 + i32(64192)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+63896, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -77054,27 +77063,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+64368))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+64376))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+64380, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+64372, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+64368, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+64388, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+64340, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+64636, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+64628, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+64624, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+64644, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+64596, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -77087,13 +77096,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+64336))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+64592))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+64328))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -77105,23 +77114,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+64340])
+									t106 := int32(mem[uint64(uint32(i32(0)))+64596])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(64344)
+												v3 = i32(64600)
 											l51:
 												{
 													{
@@ -77152,7 +77161,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+64372))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+64628))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -77168,12 +77177,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+64336))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+64592))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+64328))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -77215,7 +77224,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+64376))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -77241,23 +77250,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+63908, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+63920, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+64164, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -77266,8 +77275,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+63904, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+63916, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+64160, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -77276,8 +77285,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+63916, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+63904, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -77288,8 +77297,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+64340))
-				store32(mem, uint64(uint32(i32(0)))+64340, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+64596))
+				store32(mem, uint64(uint32(i32(0)))+64596, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -77316,24 +77325,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+64328))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+64328, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+64584, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+64332))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+64588))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+64332, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+64588, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -77343,33 +77352,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+63912, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64168, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+64348, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+64344, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+63928, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+64368))
-					store32(mem, uint64(uint32(i32(0)))+63932, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+64356, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+64604, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+64600, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64184, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
+					store32(mem, uint64(uint32(i32(0)))+64188, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+64612, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(63956)
-						v4 = v3 + i32(63944)
+						t136 := v3 + i32(64212)
+						v4 = v3 + i32(64200)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(63936)
+						v5 = v3 + i32(64192)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(63948)), uint32(v5))
-						t138 := v3 + i32(63964)
-						v5 = v3 + i32(63952)
+						store32(mem, uint32(v3+i32(64204)), uint32(v5))
+						t138 := v3 + i32(64220)
+						v5 = v3 + i32(64208)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(63972)
-						v4 = v3 + i32(63960)
+						t139 := v3 + i32(64228)
+						v4 = v3 + i32(64216)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(63968)), uint32(v4))
+						store32(mem, uint32(v3+i32(64224)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -77386,14 +77395,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+64384))
-					store32(mem, uint64(uint32(i32(0)))+63924, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+63908, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+63920, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
+					store32(mem, uint64(uint32(i32(0)))+64180, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(64344)
+				v3 = i32(64600)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -77420,16 +77429,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+64384))
-						store32(mem, uint64(uint32(i32(0)))+63924, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+63908, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+63920, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
+						store32(mem, uint64(uint32(i32(0)))+64180, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+64164, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64176, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -77443,18 +77452,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+63912, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+64168, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(64344)
+			v3 = i32(64600)
 			{
 				{
 				l73:
@@ -77494,7 +77503,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -77512,7 +77521,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(63936)
+												v0 = v8<<3 + i32(64192)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -77531,8 +77540,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-													store32(mem, uint64(uint32(i32(0)))+63896, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+													store32(mem, uint64(uint32(i32(0)))+64152, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -77600,7 +77609,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(64200)
+													v3 = v4<<2 + i32(64456)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -77609,8 +77618,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-													store32(mem, uint64(uint32(i32(0)))+63900, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+													store32(mem, uint64(uint32(i32(0)))+64156, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -77675,9 +77684,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(64200)
+										v4 = v3<<2 + i32(64456)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -77713,7 +77722,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+63900, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+64156, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -77721,17 +77730,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(63936)
+									v3 = v4<<3 + i32(64192)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+63896, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+64152, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -77746,25 +77755,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+63916, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+								store32(mem, uint64(uint32(i32(0)))+64172, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+63904, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+64160, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+63920, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+							store32(mem, uint64(uint32(i32(0)))+64176, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+63908, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(64344)
+				v3 = i32(64600)
 			l78:
 				{
 					{
@@ -77801,18 +77810,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+64384))
-							store32(mem, uint64(uint32(i32(0)))+63924, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+63908, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+63920, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+64352))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
+							store32(mem, uint64(uint32(i32(0)))+64180, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+64176, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+64608))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+64344))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+64600))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+64352, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+64348, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+64344, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+64356, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+64608, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+64604, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+64600, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+64612, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -77853,9 +77862,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(64200)
+								v5 = v3<<2 + i32(64456)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -77891,7 +77900,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+63900, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+64156, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -77899,17 +77908,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(63936)
+							v3 = v5<<3 + i32(64192)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+63896, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+64152, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -77952,26 +77961,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+63908, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+63920, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+64176, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -77983,7 +77992,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(64200)
+				v3 = v5<<2 + i32(64456)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -77993,7 +78002,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+63900, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -78051,17 +78060,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(63936)
+		v3 = v4<<3 + i32(64192)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+63896, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -78096,7 +78105,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(64200)
+		v5 = v3<<2 + i32(64456)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -78104,7 +78113,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+63900, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+64156, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -78162,7 +78171,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(64200)
+				v3 = v5<<2 + i32(64456)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -78171,7 +78180,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+63900, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -78229,15 +78238,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(63936)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+		v2 = v8<<3 + i32(64192)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+63896, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+64152, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -78251,8 +78260,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+63916, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+63904, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+64172, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+64160, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -78286,7 +78295,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -78294,7 +78303,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -78302,7 +78311,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+63904, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -78372,7 +78381,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(64200)
+								v2 = v4<<2 + i32(64456)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -78381,8 +78390,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-								store32(mem, uint64(uint32(i32(0)))+63900, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -78422,7 +78431,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(63936)
+					v6 = v5<<3 + i32(64192)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -78441,8 +78450,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-						store32(mem, uint64(uint32(i32(0)))+63896, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+						store32(mem, uint64(uint32(i32(0)))+64152, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -78461,9 +78470,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -78475,7 +78484,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(63936)
+							v6 = v5<<3 + i32(64192)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -78494,8 +78503,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-								store32(mem, uint64(uint32(i32(0)))+63896, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+								store32(mem, uint64(uint32(i32(0)))+64152, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -78508,7 +78517,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -78563,7 +78572,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(64200)
+								v2 = v4<<2 + i32(64456)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -78572,8 +78581,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-								store32(mem, uint64(uint32(i32(0)))+63900, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -78611,32 +78620,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+63904, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+63916, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+				store32(mem, uint64(uint32(i32(0)))+64172, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+63904, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+63920, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+			store32(mem, uint64(uint32(i32(0)))+64176, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+63908, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+64164, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+63904, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+63916, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -78648,17 +78657,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(63936)
+		v0 = v2<<3 + i32(64192)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+63896, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -78693,10 +78702,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(64200)
+		v4 = v2<<2 + i32(64456)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -78704,7 +78713,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+63900, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -78750,13 +78759,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+63928))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+64184))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+63928, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+64184, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -78818,9 +78827,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -78841,7 +78850,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(63936)
+													v8 = v11<<3 + i32(64192)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -78860,8 +78869,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-														store32(mem, uint64(uint32(i32(0)))+63896, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+														store32(mem, uint64(uint32(i32(0)))+64152, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -78874,7 +78883,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -78929,7 +78938,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(64200)
+														v1 = v5<<2 + i32(64456)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -78938,8 +78947,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-														store32(mem, uint64(uint32(i32(0)))+63900, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+														store32(mem, uint64(uint32(i32(0)))+64156, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -78994,7 +79003,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -79023,20 +79032,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+63916, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+63904, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+64172, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+63920, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+64176, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+63908, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+64164, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -79060,7 +79069,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+64376))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -79098,7 +79107,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -79123,7 +79132,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -79132,7 +79141,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+63904, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -79147,7 +79156,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -79202,7 +79211,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(64200)
+								v3 = v4<<2 + i32(64456)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -79211,8 +79220,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-								store32(mem, uint64(uint32(i32(0)))+63900, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -79252,7 +79261,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(63936)
+					v6 = v5<<3 + i32(64192)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -79263,8 +79272,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-					store32(mem, uint64(uint32(i32(0)))+63896, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+					store32(mem, uint64(uint32(i32(0)))+64152, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -79286,9 +79295,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+63920))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -79300,7 +79309,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(63936)
+								v6 = v5<<3 + i32(64192)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -79319,8 +79328,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
-									store32(mem, uint64(uint32(i32(0)))+63896, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+									store32(mem, uint64(uint32(i32(0)))+64152, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -79333,7 +79342,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+63912))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -79388,7 +79397,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(64200)
+									v3 = v4<<2 + i32(64456)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -79397,8 +79406,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
-									store32(mem, uint64(uint32(i32(0)))+63900, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+									store32(mem, uint64(uint32(i32(0)))+64156, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -79436,32 +79445,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+63904, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+63916, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+63904))
+					store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+63904, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+63920, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+63908))
+				store32(mem, uint64(uint32(i32(0)))+64176, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+63908, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+64164, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+63916))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+63904, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+63916, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
 				return
 			}
 		}
@@ -79474,17 +79483,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(63936)
+		v1 = v3<<3 + i32(64192)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+63896))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+63896, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -79519,9 +79528,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(64200)
+		v4 = v3<<2 + i32(64456)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+63900))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -79529,7 +79538,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+63900, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+64156, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -79595,7 +79604,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -79611,7 +79620,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -79632,7 +79641,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -79688,7 +79697,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(58588))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(58844))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -79709,7 +79718,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -79735,13 +79744,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+64396))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+64404))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+64660))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+64400))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -79761,8 +79770,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+64404, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+64400, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64660, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+64656, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -79798,10 +79807,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+64396))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+64396, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+64400))
+				store32(mem, uint64(uint32(i32(0)))+64652, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -79819,15 +79828,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64396))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64404))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64660))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64400))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -79910,12 +79919,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64396))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+64400))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -79999,7 +80008,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(48215)
+			p12 := i32(48395)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -80008,7 +80017,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -80085,7 +80094,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -80108,7 +80117,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -80127,7 +80136,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -80148,13 +80157,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(64408), i32(64412), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(64664), i32(64668), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64412))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(64408), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64668))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(64664), t2)
 		v4 = t3
 	}
 l1:
@@ -80163,10 +80172,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64408))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64664))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -80184,13 +80193,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(64408), i32(64412), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(64664), i32(64668), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64412))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(64408), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64668))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(64664), t2)
 		v3 = t3
 	}
 l1:
@@ -80199,10 +80208,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64408))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64664))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -80267,7 +80276,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61456))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
 	if t0 != i32(-1) {
 		return
 	}
@@ -80289,7 +80298,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+61456, uint32(i32(64416)))
+			store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(i32(64672)))
 			goto l2
 		}
 	l1:
@@ -80326,43 +80335,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+61456, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61456))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+61456, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61456))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64444))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64700))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(64420)
-		store32(mem, uint64(uint32(i32(0)))+64444, uint32(i32(64420)))
+		v1 = i32(64676)
+		store32(mem, uint64(uint32(i32(0)))+64700, uint32(i32(64676)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(60176))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(60432))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(58616), t3)
+	t4 := ___lctrans(t2+i32(58872), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -80573,7 +80582,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -80999,9 +81008,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+61456))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+61456, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+61712, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -81041,7 +81050,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+61456))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -81182,22 +81191,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64448))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64704))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64448))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64704))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+61576))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+61832))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61576))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61832))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -81512,7 +81521,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -81522,14 +81531,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+64392, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+64648, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -81564,7 +81573,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -81585,7 +81594,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -81613,7 +81622,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -81623,7 +81632,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -81753,7 +81762,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -81763,7 +81772,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -81879,13 +81888,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(39256), v3, i32(4))
+			t2 := m._memchr(i32(39477), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -81984,7 +81993,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(39256), t0, i32(4))
+		t1 := m._memchr(i32(39477), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -82005,12 +82014,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(64452)
+	return i32(64708)
 }
 func ___ofl_unlock() {
 }
@@ -82843,7 +82852,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(60271))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(60527))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -82922,7 +82931,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(10914)
+											v38 = i32(10994)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -82930,13 +82939,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(10917)
+											v38 = i32(10997)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(10915)
+											p123 := i32(10995)
 											if v36 != 0 {
-												p123 = i32(10920)
+												p123 = i32(11000)
 											}
 											v38 = p123
 											var p124 int32
@@ -83774,7 +83783,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(48215), i32(1), v0)
+															_ = m.___fwritex(i32(48395), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -83945,7 +83954,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(48215), i32(1), v0)
+															_ = m.___fwritex(i32(48395), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -84103,13 +84112,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(40700)
+												p137 := i32(40921)
 												if v20 != 0 {
-													p137 = i32(30762)
+													p137 = i32(30934)
 												}
-												p138 := i32(42089)
+												p138 := i32(42310)
 												if v20 != 0 {
-													p138 = i32(32269)
+													p138 = i32(32449)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -84187,13 +84196,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(10904)
+										v32 = i32(10984)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+64392))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+64648))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -84204,7 +84213,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(10904)
+										v32 = i32(10984)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -84253,7 +84262,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(10904)
+										v32 = i32(10984)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -84263,7 +84272,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(60800))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(61056))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -84278,7 +84287,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(10904)
+												v32 = v31>>4 + i32(10984)
 												v23 = i32(2)
 												goto l71
 											}
@@ -84311,7 +84320,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(10904)
+										v32 = i32(10984)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -84334,7 +84343,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(10904)
+											v32 = i32(10984)
 											goto l62
 										}
 									l75:
@@ -84342,13 +84351,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(10905)
+										v32 = i32(10985)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(10904)
+										p68 := i32(10984)
 										if v23 != 0 {
-											p68 = i32(10906)
+											p68 = i32(10986)
 										}
 										v32 = p68
 									}
@@ -84449,7 +84458,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(48579)
+							p87 := i32(48759)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -84467,7 +84476,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(10904)
+						v32 = i32(10984)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -84665,7 +84674,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(10904)
+			v32 = i32(10984)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -84892,7 +84901,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -85003,7 +85012,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(60800))])
+			t364 := int32(mem[uint32(v21+i32(61056))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -85268,7 +85277,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -85475,7 +85484,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(51882), i32(61464))
+	_ = m._fputs(i32(52117), i32(61720))
 	_abort()
 	panic("unreachable")
 }
@@ -85510,7 +85519,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -85805,7 +85814,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(60817))])
+						t18 := int32(mem[uint32(v5+i32(61073))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -85841,7 +85850,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(60817))])
+					t23 := int32(mem[uint32(v5+i32(61073))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -85857,7 +85866,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -85946,7 +85955,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -85961,7 +85970,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(60817))])
+					t35 := int32(mem[uint32(v5+i32(61073))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -85991,7 +86000,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(60817))])
+						t41 := int32(mem[uint32(v5+i32(61073))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -86037,7 +86046,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(60817))])
+					t48 := int32(mem[uint32(v5+i32(61073))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -86052,11 +86061,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(61073))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(61329))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(60817))])
+					t52 := int32(mem[uint32(v5+i32(61073))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -86086,7 +86095,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(60817))])
+						t58 := int32(mem[uint32(v5+i32(61073))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -86132,7 +86141,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(60817))])
+					t64 := int32(mem[uint32(v5+i32(61073))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -86144,7 +86153,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(60817))])
+			t66 := int32(mem[uint32(v5+i32(61073))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -86169,12 +86178,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(60817))])
+				t71 := int32(mem[uint32(v5+i32(61073))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -86201,14 +86210,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -86426,7 +86435,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -86734,7 +86743,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -87053,7 +87062,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -87091,14 +87100,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -87167,12 +87176,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(61048))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(61304))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(61088))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(61344))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -87220,7 +87229,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(61088))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(61344))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -87620,7 +87629,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -87911,7 +87920,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -87991,14 +88000,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -89275,7 +89284,7 @@ l3:
 	return v6
 }
 func (m *Module) fn997() {
-	_ = m._fputs(i32(51882), i32(61464))
+	_ = m._fputs(i32(52117), i32(61720))
 	_abort()
 	panic("unreachable")
 }
@@ -91974,7 +91983,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(64464)
+	p1 := i32(64720)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -92023,7 +92032,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64420))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64676))
 				if t6 != 0 {
 					goto l6
 				}
@@ -92035,7 +92044,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(61120))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(61376))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -92075,7 +92084,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -92109,7 +92118,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64420))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64676))
 		if t0 != 0 {
 			goto l2
 		}
@@ -92117,7 +92126,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -92149,7 +92158,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+64392, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -92614,4 +92623,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00too few of these nodes can vote yet, so the client keeps using the previous ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00the lease expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x001064b8ac1facbfc433907231153aaddb2ffc8a33\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x003e2cef5b15cf9386fc5e781101b3c10ef4fc6492\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\xaf{\x00\x00\x01\x00\x00\x00\xe07\x00\x001\x00\x00\x00\xdf}\x00\x002\x00\x00\x00\xecy\x00\x00!\x00\x00\x00\xae>\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\xc3\xc9\x00\x00\x19\x00\x00\x00\xb6\x9e\x00\x00\x1b\x00\x00\x00\x1c\x96\x00\x00$\x00\x00\x00\fp\x00\x00%\x00\x00\x00o8\x00\x00&\x00\x00\x00.p\x00\x006\x00\x00\x00\x14\x8b\x00\x007\x00\x00\x00\xb0w\x00\x004\x00\x00\x00\xbaw\x00\x003\x00\x00\x00\x9fw\x00\x005\x00\x00\x00\x86\x99\x00\x00\x1e\x00\x00\x00lq\x00\x00 \x00\x00\x00&6\x00\x00\"\x00\x00\x00Ep\x00\x00#\x00\x00\x00\xfa'\x00\x00\n\x00\x00\x00\x1a~\x00\x00\a\x00\x00\x00,-\x00\x00\v\x00\x00\x00<\xa9\x00\x00\f\x00\x00\x00ʽ\x00\x00\r\x00\x00\x00>I\x00\x00\x0e\x00\x00\x00\xb7\xa5\x00\x00\x0f\x00\x00\x00#\x95\x00\x00\x0f\x00\x00\x00\x16(\x00\x008\x00\x00\x00\x17O\x00\x00\t\x00\x00\x00\xc35\x00\x00\b\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00Tz\x00\x00\x97q\x00\x00\x15\xb9\x00\x00\b\x00\x00\x00\x1f{\x00\x00\x97q\x00\x00\xbe\xbb\x00\x00\x10\x00\x00\x00\xbbz\x00\x00\x97q\x00\x00s\xb9\x00\x00\x18\x00\x00\x00@z\x00\x00\x97q\x00\x00\x94\xba\x00\x00 \x00\x00\x00\a{\x00\x00\x97q\x00\x00\x18\xba\x00\x00(\x00\x00\x00\xa7z\x00\x00\x97q\x00\x00\xb3\xba\x00\x000\x00\x00\x00\x90z\x00\x00\x97q\x00\x00\xb0\xb8\x00\x008\x00\x00\x00\xa85\x00\x00R\x8b\x00\x00J\xb9\x00\x00@\x00\x00\x00\xd1:\x00\x00R\x8b\x00\x00l\xbb\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00@\x00\x00\x00A\x00\x00\x00WRONGTYPE\x00\x00\x00G\x00\x00\x00H\x00\x00\x00P\x00\x00\x00Q\x00\x00\x00R\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00Z\x00\x00\x00\x00\x00\x00\x00[\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x91\x00\x00i\x9e\x00\x00J*\x00\x00U*\x00\x00\x84\x9c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x11\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x11\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00,-\x00\x00\v\x00\x00\x00#\x95\x00\x00\x0f\x00\x00\x00a\x8d\x00\x00\x13\x00\x00\x00\xb3:\x00\x00\x14\x00\x00\x00\x9f\x9c\x00\x00\x15\x00\x00\x00\x87\x8e\x00\x00\x16\x00\x00\x00Ԣ\x00\x00\x17\x00\x00\x00\x136\x00\x00\x18\x00\x00\x00r\x8e\x00\x00\x18\x00\x00\x00ʟ\x00\x00\x19\x00\x00\x00\x8c\x9a\x00\x00\x1f\x00\x00\x00\xe8\x9e\x00\x00\x1f\x00\x00\x00E\xa4\x00\x00'\x00\x00\x00\xab}\x00\x00(\x00\x00\x00a\xa4\x00\x00)\x00\x00\x00џ\x00\x00*\x00\x00\x00v\x9d\x00\x00+\x00\x00\x00E\x8d\x00\x00.\x00\x00\x00\x8a\x8b\x00\x00\x1d\x00\x00\x00s\x9c\x00\x00/\x00\x00\x00\x9d(\x00\x000\x00\x00\x00\x11\xca\x00\x000\x00\x00\x00\f\xca\x00\x00-\x00\x00\x00\xf3\x9e\x00\x00-\x00\x00\x00ܞ\x00\x00-\x00\x00\x00dq\x00\x00-\x00\x00\x00\r\x91\x00\x00\x1c\x00\x00\x00\x1fI\x00\x00\n\x00\x00\x00\xb8\x93\x00\x00\x02\x00\x00\x00\xa5\x93\x00\x00\x02\x00\x00\x00\xb6\x8a\x00\x00\x03\x00\x00\x00ޕ\x00\x00\x04\x00\x00\x001\x8b\x00\x00\x05\x00\x00\x00T,\x00\x00\x05\x00\x00\x00Z\x94\x00\x00\x10\x00\x00\x00]\x93\x00\x00\x11\x00\x00\x00=@\x00\x00\x06\x00\x00\x00m\xa4\x00\x00,\x00\x00\x00\x1b\x82\x00\x00h\xa8\x00\x00\x8b\xa9\x00\x00=\x8e\x00\x00\v \x00\x00\xc1\xa8\x00\x00\x8e\x12\x00\x00\xa5\x97\x00\x00!O\x00\x00\xea\xa8\x00\x00Z\x04\x00\x00?\xa8\x00\x00\xba\x0f\x00\x00i\xa7\x00\x00!\xbf\x00\x00\x16\xa8\x00\x00\xed\t\x00\x00#\xa7\x00\x00\xa4\x1e\x00\x00F\x98\x00\x00'\x15\x00\x00\xed\xa7\x00\x00<\xac\x00\x00\x92\xa7\x00\x00aI\x00\x00K\xa9\x00\x00\xe3\x16\x00\x00\x13\xa9\x00\x00\x85\xad\x00\x00\xbf\xa7\x00\x00\xae\xb0\x00\x00|\x97\x00\x00\x03\x8f\x00\x00V\xb0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\xb8\x00\x00\x00\x00\x00\x00\x81\xb8\x00\x00\x01\x00\x00\x00\x06\xb8\x00\x00\x00\x00\x00\x00W\xb8\x00\x00\x01\x00\x00\x00O\xb8\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x005\xcb\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00j>\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01I\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00B\x98\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xfc\x8e\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xb8y\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00Rw\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00]\x7f\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xdb|\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x03I\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf3\x97\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00>*\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00 \xda\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00%\xda\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe6\xa0\x00\x00U\xa1\x00\x00\xa8x\x00\x00\xc1\x87\x00\x001x\x00\x00\x91p\x00\x00\xa84\x00\x00\xe14\x00\x00\n\x81\x00\x00@-\x00\x00x>\x00\x00A(\x00\x00\"\xa1\x00\x00\x8f\xa5\x00\x00\xfc\x7f\x00\x00\xfb\x87\x00\x00[v\x00\x00\xb0\xa0\x00\x00\x8f<\x00\x00*\x89\x00\x00f\x89\x00\x005\x9b\x00\x00\xb5\xa1\x00\x00\x92\x9d\x00\x00\xab(\x00\x00?r\x00\x00#5\x00\x00ס\x00\x00w\x96\x00\x00f\x96\x00\x00)\x96\x00\x00\x00\x92\x00\x00%(\x00\x00\x9a\x8d\x00\x00\xf7;\x00\x00\xa5'\x00\x00\xe5p\x00\x00\\\x99\x00\x00Qp\x00\x00\xdd|\x00\x00c&\x00\x00!\xb7\x00\x00\x00\x00\x00\x00.t\x00\x00\x8c\xa1\x00\x001\xc7\x00\x00s\x91\x00\x00\x1d\x91\x00\x00t\x92\x00\x00\x180\x00\x00u1\x00\x00\xdb9\x00\x00\xf12\x00\x00\xe08\x00\x00\xd9N\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00E7\x00\x00P7\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00͈\x00\x00\x93\x99\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\x88\x00\x00z-\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\x88\x00\x009(\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\x88\x00\x00\f\x89\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00z=\x00\x00\xc6y\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x97\xb0\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00~=\x00\x00\xcay\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00i=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00;=\x00\x00\x94+\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00l\x88\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\x80\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3x\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x7f\xb0\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad/\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00Ŧ\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xe8<\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf9<\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x06=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00w\xa9\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9a5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00w\xa9\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`*\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf6\x8e\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x13\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00Iw\x00\x00\x16~\x00\x00\a\x8b\x00\x00\x00\x00\x00\x00\xf3\x8a\x00\x00\xba\xc7\x00\x00\x05\x8c\x00\x00\x15\x8c\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0?\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xce;\x00\x00\xe6;\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0-\x00\x00.\x80\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1b\x80\x00\x00\x88\xc7\x00\x00\xc3|\x00\x00\xc3|\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xf0~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xd5y\x00\x00.\x80\x00\x00\xee\x80\x00\x00\x00\x00\x00\x00Հ\x00\x00\x9d\xc7\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00I\x00\x00\xa4{\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\t\x00\x00\xfd>\x00\x00\x92\x80\x00\x00D~\x00\x00\x16~\x00\x00Iw\x00\x00\xf7\xb7\x00\x00T\xb0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x81\x00\x00\x9d\x93\x00\x00\x06\x93\x00\x00l}\x00\x00(I\x00\x00\xf8+\x00\x001\x8b\x00\x00\xf7\x92\x00\x00\x00\xa4\x00\x00\xec\xa4\x00\x00E\xa5\x00\x00\x11\xa5\x00\x00{\x9a\x00\x00\xb6\xa4\x00\x00ˤ\x00\x00\xff\xa4\x00\x00\xb4\x9a\x00\x00ۤ\x00\x00\xa2\x9a\x00\x00\x00\x9f\x00\x00\xa2\xa4\x00\x00m\x9a\x00\x00՟\x00\x00\xb5\xa2\x00\x00ɢ\x00\x00\xe9\x9f\x00\x00\xe8\xbe\x00\x00\xb8D\x00\x00\xa0\xbe\x00\x00\xecw\x00\x00\xa0;\x00\x00˓\x00\x00E\x95\x00\x00\x98\x80\x00\x00\xbc+\x00\x00\xce+\x00\x00r\x7f\x00\x00[r\x00\x00\r)\x00\x00\xa8&\x00\x00&.\x00\x00\xa1{\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\xe9\x8a\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00͊\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\u008a\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00ي\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xcey\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xcay\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb0+\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x82\x88\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00m\x80\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xfdx\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xc2/\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x89w\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00i*\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x92w\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00r*\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xa1+\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xb75\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x7f*\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xf6\x8e\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x9c\x8c\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xdf?\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00p<\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xc3|\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00t>\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\xb1>\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00+\x8e\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00\x9fx\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\\4\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\xcay\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x00\x8b{\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xe4\x92\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\xb5*\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00\xbd\x8d\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00#x\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00ה\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00<\x93\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00a4\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00\xc9:\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00A}\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\x00\x00\x00\xa1\x00\x00\x00\xd0\xfb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\xf0\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00too few of these nodes can vote yet, so the client keeps using the previous ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00the lease expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x005e74b205054f638d7f491d1d9b9fee221eb791e8\x00host: too long, or not UTF-8\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00[|\x00\x00\x01\x00\x00\x00<8\x00\x001\x00\x00\x00\x93~\x00\x002\x00\x00\x00\x98z\x00\x00!\x00\x00\x00\n?\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\xae\xca\x00\x00\x19\x00\x00\x00\x93\x9f\x00\x00\x1b\x00\x00\x00\xf9\x96\x00\x00$\x00\x00\x00\xb8p\x00\x00%\x00\x00\x00\xcb8\x00\x00&\x00\x00\x00\xdap\x00\x006\x00\x00\x00ȋ\x00\x007\x00\x00\x00\\x\x00\x004\x00\x00\x00fx\x00\x003\x00\x00\x00Kx\x00\x005\x00\x00\x00c\x9a\x00\x00\x1e\x00\x00\x00\x18r\x00\x00 \x00\x00\x00v6\x00\x00\"\x00\x00\x00\xf1p\x00\x00#\x00\x00\x00J(\x00\x00\n\x00\x00\x00\xce~\x00\x00\a\x00\x00\x00|-\x00\x00\v\x00\x00\x00\xf0\xa9\x00\x00\f\x00\x00\x00~\xbe\x00\x00\r\x00\x00\x00\x9aI\x00\x00\x0e\x00\x00\x00\x94\xa6\x00\x00\x0f\x00\x00\x00\x00\x96\x00\x00\x0f\x00\x00\x00f(\x00\x008\x00\x00\x00sO\x00\x00\t\x00\x00\x00\x136\x00\x00\b\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x00{\x00\x00Cr\x00\x00ɹ\x00\x00\b\x00\x00\x00\xcb{\x00\x00Cr\x00\x00r\xbc\x00\x00\x10\x00\x00\x00g{\x00\x00Cr\x00\x00'\xba\x00\x00\x18\x00\x00\x00\xecz\x00\x00Cr\x00\x00H\xbb\x00\x00 \x00\x00\x00\xb3{\x00\x00Cr\x00\x00̺\x00\x00(\x00\x00\x00S{\x00\x00Cr\x00\x00g\xbb\x00\x000\x00\x00\x00<{\x00\x00Cr\x00\x00d\xb9\x00\x008\x00\x00\x00\xf85\x00\x00\x06\x8c\x00\x00\xfe\xb9\x00\x00@\x00\x00\x00-;\x00\x00\x06\x8c\x00\x00 \xbc\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00@\x00\x00\x00A\x00\x00\x00WRONGTYPE\x00\x00\x00G\x00\x00\x00H\x00\x00\x00P\x00\x00\x00Q\x00\x00\x00R\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00Z\x00\x00\x00\x00\x00\x00\x00[\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe6\x91\x00\x00F\x9f\x00\x00\x9a*\x00\x00\xa5*\x00\x005\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00a\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x11\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x11\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00|-\x00\x00\v\x00\x00\x00\x00\x96\x00\x00\x0f\x00\x00\x00\x15\x8e\x00\x00\x13\x00\x00\x00\x0f;\x00\x00\x14\x00\x00\x00|\x9d\x00\x00\x15\x00\x00\x00d\x8f\x00\x00\x16\x00\x00\x00\xb1\xa3\x00\x00\x17\x00\x00\x00c6\x00\x00\x18\x00\x00\x00O\x8f\x00\x00\x18\x00\x00\x00\xa7\xa0\x00\x00\x19\x00\x00\x00i\x9b\x00\x00\x1f\x00\x00\x00ş\x00\x00\x1f\x00\x00\x00\"\xa5\x00\x00'\x00\x00\x00W~\x00\x00(\x00\x00\x00>\xa5\x00\x00)\x00\x00\x00\xae\xa0\x00\x00*\x00\x00\x00S\x9e\x00\x00+\x00\x00\x00\xf9\x8d\x00\x00.\x00\x00\x00>\x8c\x00\x00\x1d\x00\x00\x00P\x9d\x00\x00/\x00\x00\x00\xed(\x00\x000\x00\x00\x00\xfc\xca\x00\x000\x00\x00\x00\xf7\xca\x00\x00-\x00\x00\x00П\x00\x00-\x00\x00\x00\xb9\x9f\x00\x00-\x00\x00\x00\x10r\x00\x00-\x00\x00\x00\xea\x91\x00\x00\x1c\x00\x00\x00{I\x00\x00\n\x00\x00\x00\x95\x94\x00\x00\x02\x00\x00\x00\x82\x94\x00\x00\x02\x00\x00\x00j\x8b\x00\x00\x03\x00\x00\x00\xbb\x96\x00\x00\x04\x00\x00\x00\xe5\x8b\x00\x00\x05\x00\x00\x00\xa4,\x00\x00\x05\x00\x00\x007\x95\x00\x00\x10\x00\x00\x00:\x94\x00\x00\x11\x00\x00\x00\x99@\x00\x00\x06\x00\x00\x00J\xa5\x00\x00,\x00\x00\x00ς\x00\x00E\xa9\x00\x00?\xaa\x00\x00\x1a\x8f\x00\x00[ \x00\x00\x9e\xa9\x00\x00\xde\x12\x00\x00\x82\x98\x00\x00}O\x00\x00)\xa8\x00\x00Z\x04\x00\x00\xf1\x8e\x00\x00\n\x10\x00\x00o\xa8\x00\x00տ\x00\x00\x1c\xa9\x00\x00=\n\x00\x00\x00\xa8\x00\x00\xf4\x1e\x00\x00#\x99\x00\x00w\x15\x00\x00\xf3\xa8\x00\x00\xf0\xac\x00\x00\x98\xa8\x00\x00\xbdI\x00\x00\xff\xa9\x00\x003\x17\x00\x00ǩ\x00\x009\xae\x00\x00Ũ\x00\x00b\xb1\x00\x00Y\x98\x00\x00\xe0\x8f\x00\x00\n\xb1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?\xb9\x00\x00\x00\x00\x00\x005\xb9\x00\x00\x01\x00\x00\x00\xba\xb8\x00\x00\x00\x00\x00\x00\v\xb9\x00\x00\x01\x00\x00\x00\x03\xb9\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00 \xcc\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xc6>\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00]I\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x1f\x99\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00ُ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00dz\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xfew\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x11\x80\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x87}\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00_I\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00И\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x8e*\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00 \xdb\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00%\xdb\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00á\x00\x002\xa2\x00\x00Ty\x00\x00u\x88\x00\x00\xddx\x00\x00=q\x00\x00\xf84\x00\x0015\x00\x00\xbe\x81\x00\x00\x90-\x00\x00\xd4>\x00\x00\x91(\x00\x00\xff\xa1\x00\x00l\xa6\x00\x00\xb0\x80\x00\x00\xaf\x88\x00\x00\aw\x00\x00\x8d\xa1\x00\x00\xeb<\x00\x00މ\x00\x00\x1a\x8a\x00\x00\x12\x9c\x00\x00\x92\xa2\x00\x00o\x9e\x00\x00\xfb(\x00\x00\xebr\x00\x00s5\x00\x00\xb4\xa2\x00\x00T\x97\x00\x00C\x97\x00\x00\x06\x97\x00\x00ݒ\x00\x00u(\x00\x00N\x8e\x00\x00S<\x00\x00\xf5'\x00\x00\x91q\x00\x009\x9a\x00\x00\xfdp\x00\x00\x89}\x00\x00\xb3&\x00\x00շ\x00\x00\x00\x00\x00\x00\xdat\x00\x00i\xa2\x00\x00\xe5\xc7\x00\x00P\x92\x00\x00\xfa\x91\x00\x00Q\x93\x00\x00h0\x00\x00\xc51\x00\x007:\x00\x00A3\x00\x00<9\x00\x005O\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa17\x00\x00\xac7\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x81\x89\x00\x00p\x9a\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\x89\x00\x00\xca-\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U\x89\x00\x00\x89(\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\x89\x00\x00\xc0\x89\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6=\x00\x00rz\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00K\xb1\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda=\x00\x00vz\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xc5=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97=\x00\x00\xe4+\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \x89\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!\x81\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9fy\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x003\xb1\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd/\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xa2\xa7\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00D=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb4=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00b=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00+\xaa\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xea5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00+\xaa\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0*\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ӏ\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xc7\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xf5w\x00\x00\xca~\x00\x00\xbb\x8b\x00\x00\x00\x00\x00\x00\xa7\x8b\x00\x00\xa5\xc8\x00\x00\xb9\x8c\x00\x00Ɍ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,@\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*<\x00\x00B<\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10.\x00\x00\xe2\x80\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00π\x00\x00s\xc8\x00\x00o}\x00\x00o}\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xa4\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x81z\x00\x00\xe2\x80\x00\x00\xa2\x81\x00\x00\x00\x00\x00\x00\x89\x81\x00\x00\x88\xc8\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\\I\x00\x00P|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\bu\x00\x00Y?\x00\x00F\x81\x00\x00\xf8~\x00\x00\xca~\x00\x00\xf5w\x00\x00\xab\xb8\x00\x00\b\xb1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x82\x00\x00z\x94\x00\x00\xe3\x93\x00\x00\x18~\x00\x00\x84I\x00\x00H,\x00\x00\xe5\x8b\x00\x00ԓ\x00\x00ݤ\x00\x00ɥ\x00\x00\"\xa6\x00\x00\xee\xa5\x00\x00X\x9b\x00\x00\x93\xa5\x00\x00\xa8\xa5\x00\x00ܥ\x00\x00\x91\x9b\x00\x00\xb8\xa5\x00\x00\x7f\x9b\x00\x00ݟ\x00\x00\x7f\xa5\x00\x00J\x9b\x00\x00\xb2\xa0\x00\x00\x92\xa3\x00\x00\xa6\xa3\x00\x00Ơ\x00\x00\x9c\xbf\x00\x00\x14E\x00\x00T\xbf\x00\x00\x98x\x00\x00\xfc;\x00\x00\xa8\x94\x00\x00\"\x96\x00\x00L\x81\x00\x00\f,\x00\x00\x1e,\x00\x00&\x80\x00\x00\as\x00\x00])\x00\x00\xf8&\x00\x00v.\x00\x00M|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\8\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x9d\x8b\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x81\x8b\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00v\x8b\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x8d\x8b\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00zz\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00vz\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x00,\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x006\x89\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00!\x81\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xa9y\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x120\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x005x\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xb9*\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00>x\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xc2*\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xf1+\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\a6\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xcf*\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00ӏ\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00P\x8d\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00;@\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xcc<\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00o}\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xd0>\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\r?\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00ߎ\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00Ky\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xac4\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00vz\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x007|\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xc1\x93\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\x05+\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00q\x8e\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\xcfx\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00\xb4\x95\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\x19\x94\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xb14\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00%;\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xed}\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\x00\x00\x00\xa1\x00\x00\x00\xd0\xfc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\xf1\x00\x00"
