@@ -79,7 +79,7 @@ static void crowd_starts(size_t count)
 	memset(&crowd, 0, sizeof crowd);
 	memset(name, 'n', sizeof name);
 	for (size_t i = 0; i < count; i++) {
-		(void)snprintf(name, 16, "%zu", i);
+		(void)snprintf(name, 16, "%u", (unsigned)i);
 		ck_assert_int_eq(redlock_lock_new(&crowd.locks[i], client, name, sizeof name, NULL),
 				 REDLOCK_OK);
 		ck_assert_int_eq(
