@@ -6,10 +6,12 @@ import pty
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 import tempfile
 import time
+import weakref
 
 PATIENCE_S = 30  # Only a hang takes this long.
 # The signals that the tool handles.
@@ -31,21 +33,28 @@ class Program:
 
     def __init__(self, *words, feed=subprocess.DEVNULL):
         self.words = words
-        self.files = [tempfile.TemporaryFile() for _ in range(3)]
-        if isinstance(feed, str):
-            self.files[0].write(feed.encode())
-            self.files[0].seek(0)
-            feed = self.files[0]
-        _, out, err = self.files
-        self.process = subprocess.Popen(words, stdin=feed, stdout=out, stderr=err)
+        # No file stays open: a test may start more programs than a user has file descriptors.
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="redlock-output-"))
+        weakref.finalize(self, shutil.rmtree, self.folder, ignore_errors=True)
+        with (
+            open(self.folder / "in", "w+b") as text,
+            open(self.folder / "out", "wb") as out,
+            open(self.folder / "err", "wb") as err,
+        ):
+            if isinstance(feed, str):
+                text.write(feed.encode())
+                text.seek(0)
+                feed = text
+            self.process = subprocess.Popen(words, stdin=feed, stdout=out, stderr=err)
         self.pid = self.process.pid
         started.append(self)
 
-    def said(self, file):
-        return os.pread(self.files[file].fileno(), 1 << 20, 0).decode(errors="replace")
+    def said(self, stream):
+        with open(self.folder / stream, "rb") as file:
+            return file.read(1 << 20).decode(errors="replace")
 
-    out = property(lambda self: self.said(1))
-    err = property(lambda self: self.said(2))
+    out = property(lambda self: self.said("out"))
+    err = property(lambda self: self.said("err"))
     # None while it runs, and -N if signal N has ended it.
     code = property(lambda self: self.process.poll())
 
