@@ -184,7 +184,7 @@ def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
     holder.end()
 
     until(lambda: sample.first in program.out or program.code is not None)
-    output = program.folder / "out"
+    output = str(program.folder / "out")
     follower = Program(*setup.rival, "run", "-w", "30s", sample.lock, "cat", output).wait()
     assert sample.last in follower.out
     assert program.wait().code == 0
