@@ -95,7 +95,8 @@ def log(path):
 def close(path):
     sums = {"passed": 0, "failed": 0, "skipped": 0}
     with open(path, encoding="utf-8") as lines:
-        for line in lines:
+        # Failures come last, where they are seen.
+        for line in sorted(lines, key=lambda line: line.startswith("failed")):
             word, count, name = line.rstrip("\n").split(" ", 2)
             sums[word] += int(count)
             if word != "passed":
