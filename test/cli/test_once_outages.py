@@ -24,10 +24,11 @@ def is_loading(server):
 
 
 def test_servers_that_load_their_data_are_waited_for(new_nodes):
-    servers = new_nodes(3, "key-load-delay 2000", "loading-process-events-interval-bytes 1024")
+    # While it loads, a server answers after every 2 MB of the file.
+    servers = new_nodes(3, "key-load-delay 2000", "rdbcompression no")
     for server in servers:
         fill = "for i = 1, 1500 do redis.call('SET', i, ARGV[1]) end"
-        server.ask("EVAL", fill, 0, 100 * "x")
+        server.ask("EVAL", fill, 0, 10_000 * "x")
         server.ask("SAVE")
     for server in servers:
         server.end()
