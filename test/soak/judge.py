@@ -141,7 +141,7 @@ class Client:
         lease.acts += 1
         if lease.over or at_us > lease.until_us + GRAIN_US:
             late_ms = (at_us - lease.until_us) // 1000
-            self.findings.accuse(at_us, f"{lease.who} acted {late_ms} ms after its lease ended")
+            self.findings.accuse(at_us, f"{lease.who} acted {late_ms} ms after the end of its lease")
 
     def finish(self, at_us, rest):
         lease = self.held[rest[0]]
@@ -156,7 +156,7 @@ class Client:
         self.findings.writes[f"{what['kind']} {what['answer']}"] += 1
 
     def count_slept(self):
-        """A lease that ran out while its client was stopped: on_act judges what it does then."""
+        """A lease that ran out while its client was stopped: what it does then is judged by on_act."""
         for lease in self.mine:
             if any(lease.from_us < begin < lease.until_us < end for begin, end in self.stops):
                 self.findings.slept += 1
@@ -247,8 +247,8 @@ def overlaps(leases):
 def tell(first, second):
     at_us = second.from_us
     over_ms = (min(first.until_us, second.until_us) - second.from_us) / 1000
-    return (f"{first.resource}: {first.who} (nodes {first.nodes_by(at_us)}, token {first.fence}) "
-            f"and {second.who} (nodes {second.nodes_by(at_us)}, token {second.fence}) "
+    return (f"{first.resource}: {first.who} (nodes {first.nodes_by(at_us)}, token {first.fence}) and "
+            f"{second.who} (nodes {second.nodes_by(at_us)}, token {second.fence}) "
             f"hold for {over_ms:.1f} ms at once")
 
 
@@ -272,8 +272,7 @@ def judge_leases(findings, faults):
         for first, second in zip(fenced, fenced[1:]):
             tokens += 1
             if second.fence <= first.fence and not faults.excuse(first, second):
-                text = (f"{second.resource}: token {second.fence} of {second.who} "
-                        f"after {first.fence}")
+                text = f"{second.resource}: token {second.fence} of {second.who} after {first.fence}"
                 findings.accuse(second.from_us, text)
     return excused, tokens
 
