@@ -74,8 +74,9 @@ if have_cli or have_man or have_tests
 endif
 if have_tests or have_bindings
   bash = find_program('bash', required: false)
-  # Tests find redis-server here if the system has it only under another name.
-  server_dir = meson.project_build_root() / 'test-bin'
+  # Tests find redis-server here if the system has it only under another name. ./dev uses the
+  # same directory, so meson test also works in a build that ./dev has configured.
+  server_dir = meson.project_build_root() / 'unpacked/usr/bin'
   have_server = run_command('tools/test/link_server.sh', server_dir, check: false).returncode() == 0
 endif
 
