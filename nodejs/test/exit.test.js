@@ -14,8 +14,10 @@ before(async () => {
 
 // No test waits for the end of such a lease.
 const LONG = '{ ttl: 60000 }';
+// Many programs start at once, so on a busy machine the default timeout could cause a warning.
+const PATIENT = '{ connectTimeout: 60000 }';
 const run = (text, ...words) =>
-  javascript(`const client = new Redlock(); ${text}`, words, environment);
+  javascript(`const client = new Redlock(${PATIENT}); ${text}`, words, environment);
 const isFree = (name) => until(async () => await count(servers, name) === 0);
 
 async function play(text, ...words) {
