@@ -60,20 +60,37 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 	return ac;
 }
 
+static void renew_tls_files(struct rlk_links *all)
+{
+	char why[2 * RLK_NODE_ERROR_MAX]; /* Node.js and Go include the path. */
+
+	switch (rlk_tls_renew(&all->tls, why, sizeof why)) {
+	case RLK_TLS_RELOADED:
+		all->warnings.tls_reloads++;
+		rlk_trace(all->cluster, "TLS files have changed: they were reloaded");
+		break;
+	case RLK_TLS_FAILED:
+		rlk_trace(all->cluster,
+			  "TLS files have changed: %s; the previous ones are still used", why);
+		rlk_warn_of_tls_files(all, why);
+		break;
+	case RLK_TLS_UNCHANGED:
+		break;
+	}
+}
+
 bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
-	char news[RLK_NODE_ERROR_MAX];
-
 	if (status != REDIS_OK) {
 		system_error(why, ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(errno));
 		return false;
 	}
-	if (link->url.kind == RLK_URL_TLS && rlk_tls_renew(&link->all->tls, news, sizeof news)) {
-		rlk_trace(link->all->cluster, "TLS files have changed: %s", news);
+	if (link->url.kind != RLK_URL_TLS) {
+		return true;
 	}
-	if (link->url.kind == RLK_URL_TLS &&
-	    !rlk_tls_start(&link->all->tls, tls, ac, link->url.host, why->text, sizeof why->text)) {
+	renew_tls_files(link->all);
+	if (!rlk_tls_start(&link->all->tls, tls, ac, link->url.host, why->text, sizeof why->text)) {
 		why->code = REDLOCK_NODE_ERROR_OTHER;
 		return false;
 	}

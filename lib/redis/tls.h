@@ -17,7 +17,7 @@
 
 enum rlk_tls_files { RLK_TLS_CA, RLK_TLS_CERT, RLK_TLS_KEY, RLK_TLS_FILES };
 
-/* Shows whether a file has changed; all zero: the file does not exist. */
+/* Shows whether a file has changed. */
 struct rlk_tls_stamp {
 	uint64_t device, inode, size;
 	int64_t written_s, written_ns;
@@ -25,8 +25,16 @@ struct rlk_tls_stamp {
 
 struct rlk_tls_file {
 	char *path; /* NULL: the option is not set. */
-	struct rlk_tls_stamp stamp;
+	/* The contents are kept, because a pipe, or a key that only root may read, cannot be read
+	 * again when another file is renewed. */
+	char *bytes; /* NULL: the file has not been read. */
+	size_t len;
+	bool regular;
+	struct rlk_tls_stamp stamp; /* Of those contents. */
 };
+
+/* The programs around lib/wasm use these numbers. */
+enum rlk_tls_renewal { RLK_TLS_UNCHANGED = 0, RLK_TLS_RELOADED = 1, RLK_TLS_FAILED = 2 };
 
 /* What all TLS connections of a client share; all zero while there is none. */
 struct rlk_tls {
@@ -34,6 +42,7 @@ struct rlk_tls {
 	struct ssl_ctx_st *context;
 	struct bio_method_st *socket;
 	struct rlk_tls_file files[RLK_TLS_FILES];
+	bool unparsed; /* A file has been read since the files were last parsed. */
 };
 
 /* The TLS side of one connection; all zero for a plain one. */
@@ -86,9 +95,9 @@ bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *a
  * rlk_tls_close() what there is. */
 int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why,
 		 size_t size);
-/* Before a connection: read the files again if they have changed, and keep the old contents if that
- * fails. True: they have changed, and @news has a line for the trace. */
-bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size);
+/* Before a connection: reload the files if they have changed, or could not be read the last time.
+ * With RLK_TLS_FAILED, @why has the reason, and the previous certificates remain in use. */
+enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size);
 void rlk_tls_close(struct rlk_tls *tls);
 
 /* ---- Only between the files of lib/system ---------------------------------------------------- */
@@ -96,10 +105,13 @@ void rlk_tls_close(struct rlk_tls *tls);
 /* The method by which OpenSSL uses a socket; NULL: out of memory. */
 struct bio_method_st *rlk_tls_socket(void);
 
-/* Load those of the @files that are set. Returns false, and the reason in @why, if one cannot be
- * used. Either way, OpenSSL's queue of errors is left to be cleared. */
-bool rlk_tls_load(struct ssl_ctx_st *context, const struct rlk_tls_file *files, char *why,
-		  size_t size);
+/* Replace *@context, which may be NULL, with one for the contents of @files. On failure, keep it
+ * and return REDLOCK_ENOMEM, or REDLOCK_EINVAL with the reason in @why. */
+int rlk_tls_load(struct ssl_ctx_st **context, const struct rlk_tls_file *files, char *why,
+		 size_t size);
+
+/* Write to @why that @wrong applies to this file. Returns REDLOCK_EINVAL. */
+int rlk_tls_refuse(enum rlk_tls_files which, const char *wrong, char *why, size_t size);
 
 /* Have certificates verified, and faults noted in the peer that is a connection's app data. */
 void rlk_tls_verify(struct ssl_ctx_st *context);
@@ -116,10 +128,10 @@ static inline int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options
 	return REDLOCK_EUNSUPPORTED;
 }
 
-static inline bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size)
+static inline enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
 {
-	(void)tls, (void)news, (void)size;
-	return false;
+	(void)tls, (void)why, (void)size;
+	return RLK_TLS_UNCHANGED;
 }
 
 static inline void rlk_tls_close(struct rlk_tls *tls)

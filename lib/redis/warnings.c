@@ -1,8 +1,9 @@
-/* warnings.c - warns of servers and other clients that may give a lock two holders, and of
- * keys that may not be locks.
+/* warnings.c - warns of servers and other clients that may give a lock two holders, of keys
+ * that may not be locks, and of TLS files that cannot be reloaded.
  *
  * Every language writes these lines to its log as they are, so they name no option of C and no flag
- * of the command. mismatch_rules.c has the words about other clients. */
+ * of the command, except for a TLS file, which each platform names in its own way.
+ * mismatch_rules.c has the words about other clients. */
 #include "warnings.h"
 
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include "../text/digest.h"
 #include "../text/eviction.h"
 #include "../text/other_type.h"
+#include "../text/tls_warning.h"
 #include "link.h"
 #include "server_error.h"
 #include "server_info.h"
@@ -146,4 +148,24 @@ void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, co
 	/* The complement keeps a key apart from a server with the same name. */
 	rlk_warn_once(link->all, ~rlk_digest(key, key_len), line, strlen(line));
 	warnings->key_count += warnings->count - before;
+}
+
+/* ---- TLS files ------------------------------------------------------------------------------- */
+
+/* Files may be renewed any number of times, so these warnings have a limit of their own, too. */
+#define TLS_FAILURES_MAX 32
+
+void rlk_warn_of_tls_files(struct rlk_links *all, const char *why)
+{
+	struct rlk_warnings *warnings = &all->warnings;
+	unsigned before = warnings->count;
+	char line[TEXT_MAX];
+
+	if (warnings->tls_count == TLS_FAILURES_MAX) {
+		return;
+	}
+	snprintf(line, sizeof line, RLK_WARNING_TLS_FILES "%s", why);
+	rlk_warn_once(all, rlk_digest(line, strlen(line)) + warnings->tls_reloads, line,
+		      strlen(line));
+	warnings->tls_count += warnings->count - before;
 }

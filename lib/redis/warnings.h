@@ -1,5 +1,5 @@
-/* warnings.h - warns of servers and other clients that may give a lock two holders, and of
- * keys that may not be locks. */
+/* warnings.h - warns of servers and other clients that may give a lock two holders, of keys
+ * that may not be locks, and of TLS files that cannot be reloaded. */
 #ifndef RLK_REDIS_WARNINGS_H
 #define RLK_REDIS_WARNINGS_H
 
@@ -22,6 +22,8 @@ struct rlk_warnings {
 	bool accepts_unseen; /* No warning of failovers that may go unnoticed. */
 	unsigned count;
 	unsigned key_count;		   /* Those of them that are about keys. */
+	unsigned tls_count;		   /* Those that are about TLS files. */
+	unsigned tls_reloads;		   /* How often those files have been reloaded. */
 	uint64_t causes[RLK_WARNINGS_MAX]; /* A digest for each warning so far. */
 };
 
@@ -30,6 +32,8 @@ struct rlk_warnings {
 void rlk_warn_of_server(struct rlk_link *link);
 /* A key that expires is not a string: warn of that once. @type: "" if it is not known. */
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
+/* Warn that the TLS files cannot be reloaded, once for each reason until they have been. */
+void rlk_warn_of_tls_files(struct rlk_links *all, const char *why);
 /* Warn with the @len bytes at @line, unless that was done for the same @cause, a digest. */
 void rlk_warn_once(struct rlk_links *all, uint64_t cause, const char *line, size_t len);
 

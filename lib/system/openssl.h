@@ -31,8 +31,8 @@ bool rlk_openssl_load(char *why, size_t size);
 #define RLK_OPENSSL_CALLS(X) \
 	X(ASN1_STRING_get0_data) X(ASN1_STRING_length) X(BIO_clear_flags) X(BIO_free) \
 	X(BIO_get_data) X(BIO_meth_free) X(BIO_meth_new) X(BIO_meth_set_ctrl) \
-	X(BIO_meth_set_read) X(BIO_meth_set_write) X(BIO_new) X(BIO_s_mem) X(BIO_set_data) \
-	X(BIO_set_flags) X(BIO_set_init) X(BIO_write) X(ERR_clear_error) X(ERR_peek_error) \
+	X(BIO_meth_set_read) X(BIO_meth_set_write) X(BIO_new) X(BIO_new_mem_buf) X(BIO_set_data) \
+	X(BIO_set_flags) X(BIO_set_init) X(ERR_clear_error) X(ERR_peek_error) \
 	X(ERR_peek_last_error) X(ERR_reason_error_string) X(EVP_PKEY_free) X(GENERAL_NAMES_free) \
 	X(GENERAL_NAME_get0_value) X(OPENSSL_init_ssl) X(OPENSSL_sk_num) X(OPENSSL_sk_value) \
 	X(PEM_read_bio_PrivateKey) X(PEM_read_bio_X509_AUX) X(SSL_CTX_check_private_key) \
@@ -74,11 +74,10 @@ extern struct rlk_openssl {
 #define BIO_meth_set_read rlk_openssl.BIO_meth_set_read_
 #define BIO_meth_set_write rlk_openssl.BIO_meth_set_write_
 #define BIO_new rlk_openssl.BIO_new_
-#define BIO_s_mem rlk_openssl.BIO_s_mem_
+#define BIO_new_mem_buf rlk_openssl.BIO_new_mem_buf_
 #define BIO_set_data rlk_openssl.BIO_set_data_
 #define BIO_set_flags rlk_openssl.BIO_set_flags_
 #define BIO_set_init rlk_openssl.BIO_set_init_
-#define BIO_write rlk_openssl.BIO_write_
 #define ERR_clear_error rlk_openssl.ERR_clear_error_
 #define ERR_peek_error rlk_openssl.ERR_peek_error_
 #define ERR_peek_last_error rlk_openssl.ERR_peek_last_error_

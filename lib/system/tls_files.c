@@ -1,56 +1,186 @@
 /* tls_files.c - the certificates and the key of the options: read when the client is opened, and
  * again before a new connection when they have changed.
  *
- * Certificates are renewed while programs run. A file may be looked at while it is being written,
- * or before its counterpart is: what cannot be used changes nothing, and is looked at again when it
- * has changed once more. */
+ * Certificates are renewed while programs run. A file may be read while it is being written, or
+ * before its counterpart is, so a failure leaves the previous certificates in use. A file that
+ * cannot be read is tried again for each connection, because the cause may lie outside the file.
+ * Contents that cannot be used are not parsed again until one of the files changes.
+ *
+ * OpenSSL's own functions for files read without a limit, and wait for a pipe that has no writer.
+ * So each file is read here, and OpenSSL parses the copy. */
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "../redis/tls.h"
+#include "../text/file.h"
+#include "../text/secret.h"
 #include "openssl.h"
 
+#define FIRST_CAPACITY 4096
 #define DIR_MAX 4096
 
 #ifdef __APPLE__
 #define st_mtim st_mtimespec
 #endif
 
-/* ---- Have they changed? ---------------------------------------------------------------------- */
+/* ---- Reading a file -------------------------------------------------------------------------- */
 
-/* Note what a file is now; returns whether that is something else than before. */
+/* The functions that return a string return NULL, or what is wrong. */
+
+static const char no_memory[] = "TLS: out of memory";
+static const char too_large[] = "larger than " RLK_TLS_FILE_MAX_TEXT;
+
+static void free_bytes(const struct rlk_tls *tls, const struct rlk_tls_file *file)
+{
+	if (file->bytes != NULL) {
+		rlk_wipe(file->bytes, file->len);
+		tls->allocator->free(file->bytes, tls->allocator->data);
+	}
+}
+
+static bool grow(const struct rlk_tls *tls, struct rlk_tls_file *file, size_t capacity)
+{
+	char *bytes = tls->allocator->calloc(1, capacity, tls->allocator->data);
+
+	if (bytes == NULL) {
+		return false;
+	}
+	if (file->bytes != NULL) {
+		memcpy(bytes, file->bytes, file->len);
+	}
+	free_bytes(tls, file);
+	file->bytes = bytes;
+	return true;
+}
+
+/* The size in the stamp is only a hint: a pipe has none, and a file may grow. */
+static const char *read_bytes(const struct rlk_tls *tls, struct rlk_tls_file *file, int fd)
+{
+	size_t capacity = (size_t)file->stamp.size + FIRST_CAPACITY;
+	ssize_t got;
+
+	for (; grow(tls, file, capacity); capacity *= 2) {
+		got = rlk_file_read(fd, file->bytes + file->len, capacity - file->len);
+		if (got < 0) {
+			rlk_wipe(file->bytes, capacity);
+			/* A directory is reported as a file without certificates. */
+			return errno == EISDIR ? NULL : strerror(errno);
+		}
+		file->len += (size_t)got;
+		if (file->len > RLK_TLS_FILE_MAX) {
+			return too_large;
+		}
+		if (file->len < capacity) {
+			return NULL;
+		}
+	}
+	return no_memory;
+}
+
+/* If it @may_wait, a pipe that has a writer is read to its end, as for the shell's <(command). */
+static const char *read_file(const struct rlk_tls *tls, struct rlk_tls_file *file, bool may_wait)
+{
+	const char *wrong;
+	int fd;
+
+	if (!file->regular && !may_wait) {
+		return "not a regular file";
+	}
+	if (file->stamp.size > RLK_TLS_FILE_MAX) {
+		return too_large;
+	}
+	fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	if (fd < 0) {
+		return strerror(errno);
+	}
+	wrong = may_wait && fcntl(fd, F_SETFL, 0) != 0 ? strerror(errno)
+						       : read_bytes(tls, file, fd);
+	close(fd);
+	return wrong;
+}
+
+/* ---- Keeping up with changes ----------------------------------------------------------------- */
+
 static bool look(struct rlk_tls_file *file)
 {
-	struct rlk_tls_stamp now = {0};
 	struct stat found;
-	bool changed;
 
-	if (file->path != NULL && stat(file->path, &found) == 0) {
-		now = (struct rlk_tls_stamp){
-			.device = (uint64_t)found.st_dev,
-			.inode = (uint64_t)found.st_ino,
-			.size = (uint64_t)found.st_size,
-			.written_s = (int64_t)found.st_mtim.tv_sec,
-			.written_ns = (int64_t)found.st_mtim.tv_nsec,
-		};
+	if (stat(file->path, &found) != 0) {
+		return false;
 	}
-	changed = memcmp(&now, &file->stamp, sizeof now) != 0;
-	file->stamp = now;
-	return changed;
+	file->regular = S_ISREG(found.st_mode);
+	file->stamp = (struct rlk_tls_stamp){
+		.device = (uint64_t)found.st_dev,
+		.inode = (uint64_t)found.st_ino,
+		.size = (uint64_t)found.st_size,
+		.written_s = (int64_t)found.st_mtim.tv_sec,
+		.written_ns = (int64_t)found.st_mtim.tv_nsec,
+	};
+	return true;
 }
 
-static bool look_at_all(struct rlk_tls *tls)
+/* A failure leaves @file with its old stamp, so the next call tries again. */
+static const char *refresh(struct rlk_tls *tls, struct rlk_tls_file *file)
 {
-	bool changed = false;
-	int i;
+	struct rlk_tls_file next = {.path = file->path};
+	bool first = file->bytes == NULL;
+	const char *wrong;
 
-	for (i = 0; i < RLK_TLS_FILES; i++) {
-		changed |= look(&tls->files[i]);
+	if (file->path == NULL || (!first && !file->regular)) {
+		return NULL;
 	}
-	return changed;
+	if (!look(&next)) {
+		return strerror(errno);
+	}
+	if (!first && memcmp(&next.stamp, &file->stamp, sizeof next.stamp) == 0) {
+		return NULL;
+	}
+	wrong = read_file(tls, &next, first);
+	if (wrong != NULL) {
+		free_bytes(tls, &next);
+		return wrong;
+	}
+	free_bytes(tls, file);
+	*file = next;
+	tls->unparsed = true;
+	return NULL;
 }
+
+static int out_of_memory(char *why, size_t size)
+{
+	snprintf(why, size, "%s", no_memory);
+	return REDLOCK_ENOMEM;
+}
+
+/* This does not call OpenSSL. */
+static int refresh_all(struct rlk_tls *tls, char *why, size_t size)
+{
+	enum rlk_tls_files which;
+	const char *wrong;
+
+	for (which = 0; which < RLK_TLS_FILES; which++) {
+		wrong = refresh(tls, &tls->files[which]);
+		if (wrong != NULL) {
+			return wrong == no_memory ? out_of_memory(why, size)
+						  : rlk_tls_refuse(which, wrong, why, size);
+		}
+	}
+	return 0;
+}
+
+static int parse_all(struct rlk_tls *tls, char *why, size_t size)
+{
+	int status = rlk_tls_load(&tls->context, tls->files, why, size);
+
+	tls->unparsed = status == REDLOCK_ENOMEM;
+	return status == REDLOCK_ENOMEM ? out_of_memory(why, size) : status;
+}
+
+/* ---- What all connections share -------------------------------------------------------------- */
 
 /* A copy, from the root: the program may go to another directory. */
 static bool name(struct rlk_tls *tls, enum rlk_tls_files which, const char *path)
@@ -72,40 +202,6 @@ static bool name(struct rlk_tls *tls, enum rlk_tls_files which, const char *path
 	return tls->files[which].path != NULL;
 }
 
-/* ---- What all connections share -------------------------------------------------------------- */
-
-/* TLS 1.2 at least. OpenSSL's configuration, which is the machine's policy, may ask for more. */
-static bool require_version(SSL_CTX *context)
-{
-	return SSL_CTX_get_min_proto_version(context) >= TLS1_2_VERSION ||
-	       SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1;
-}
-
-/* NULL on failure, with *@status and @why set. */
-static SSL_CTX *make_context(const struct rlk_tls *tls, int *status, char *why, size_t size)
-{
-	SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-
-	if (context == NULL || !require_version(context)) {
-		ERR_clear_error();
-		SSL_CTX_free(context);
-		snprintf(why, size, "TLS: out of memory");
-		*status = REDLOCK_ENOMEM;
-		return NULL;
-	}
-	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-	SSL_CTX_set_read_ahead(context, 1); /* One system call for a record, not two. */
-	rlk_tls_verify(context);
-	*status = rlk_tls_load(context, tls->files, why, size) ? 0 : REDLOCK_EINVAL;
-	ERR_clear_error();
-	if (*status != 0) {
-		SSL_CTX_free(context);
-		return NULL;
-	}
-	return context;
-}
-
 int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
 {
 	int status;
@@ -122,32 +218,21 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 	    !name(tls, RLK_TLS_CERT, options->tls_cert_file) ||
 	    !name(tls, RLK_TLS_KEY, options->tls_key_file)) {
 		ERR_clear_error();
-		snprintf(why, size, "TLS: out of memory");
-		return REDLOCK_ENOMEM;
+		return out_of_memory(why, size);
 	}
-	(void)look_at_all(tls);
-	tls->context = make_context(tls, &status, why, size);
-	return status;
+	status = refresh_all(tls, why, size);
+	return status != 0 ? status : parse_all(tls, why, size);
 }
 
-bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size)
+enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
 {
-	char why[RLK_NODE_ERROR_MAX / 2];
-	SSL_CTX *context;
-	int status;
-
-	if (!look_at_all(tls)) {
-		return false;
+	if (refresh_all(tls, why, size) != 0) {
+		return RLK_TLS_FAILED;
 	}
-	context = make_context(tls, &status, why, sizeof why);
-	if (context == NULL) {
-		snprintf(news, size, "%s; the previous ones are still used", why);
-		return true;
+	if (!tls->unparsed) {
+		return RLK_TLS_UNCHANGED;
 	}
-	SSL_CTX_free(tls->context); /* Connections keep what they need of it. */
-	tls->context = context;
-	snprintf(news, size, "they were reloaded");
-	return true;
+	return parse_all(tls, why, size) == 0 ? RLK_TLS_RELOADED : RLK_TLS_FAILED;
 }
 
 void rlk_tls_close(struct rlk_tls *tls)
@@ -158,6 +243,7 @@ void rlk_tls_close(struct rlk_tls *tls)
 		return; /* Not opened: there may be no OpenSSL to call. */
 	}
 	for (i = 0; i < RLK_TLS_FILES; i++) {
+		free_bytes(tls, &tls->files[i]);
 		if (tls->files[i].path != NULL) {
 			tls->allocator->free(tls->files[i].path, tls->allocator->data);
 		}

@@ -1,59 +1,12 @@
-/* tls_pem.c - load certificates and a key from PEM files into an OpenSSL context.
- *
- * OpenSSL's own functions for files read without a limit, and wait for a pipe that has no writer.
- * So each file is read here, and OpenSSL parses the copy. */
-#include <errno.h>
-#include <fcntl.h>
+/* tls_pem.c - create an OpenSSL context from the contents of PEM files, which tls_files.c reads. */
 #include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "../redis/tls.h"
-#include "../text/file.h"
-#include "../text/secret.h"
 #include "openssl.h"
 
-/* The functions below return NULL, or what is wrong. */
+/* ---- One file -------------------------------------------------------------------------------- */
 
-static const char no_memory[] = "out of memory";
-
-/* ---- Bytes ----------------------------------------------------------------------------------- */
-
-static const char *copy(int fd, BIO *pem)
-{
-	const char *wrong = NULL;
-	char bytes[4096];
-	size_t total = 0;
-	ssize_t got = 0;
-
-	while (wrong == NULL && (got = rlk_file_read(fd, bytes, sizeof bytes)) > 0) {
-		total += (size_t)got;
-		if (total > RLK_TLS_FILE_MAX) {
-			wrong = "larger than " RLK_TLS_FILE_MAX_TEXT;
-		} else if (BIO_write(pem, bytes, (int)got) != got) {
-			wrong = no_memory;
-		}
-	}
-	rlk_wipe(bytes, sizeof bytes);
-	/* A directory is reported as a file without certificates. */
-	return got < 0 && errno != EISDIR ? strerror(errno) : wrong;
-}
-
-/* A pipe that has a writer is read to its end, as for the shell's <(command). */
-static const char *read_file(const char *path, BIO *pem)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-	const char *wrong;
-
-	if (fd < 0) {
-		return strerror(errno);
-	}
-	wrong = fcntl(fd, F_SETFL, 0) == 0 ? copy(fd, pem) : strerror(errno);
-	close(fd);
-	return wrong;
-}
-
-/* ---- Contents -------------------------------------------------------------------------------- */
+/* The functions that return a string return NULL, or what is wrong. */
 
 /* Without this, OpenSSL would ask for the passphrase at the terminal. */
 static int on_passphrase(char *out, int size, int writing, void *encrypted)
@@ -110,49 +63,80 @@ static const char *use_certificates(SSL_CTX *context, enum rlk_tls_files which, 
 		       : "a certificate in it is damaged or incomplete";
 }
 
-/* ---- Files ----------------------------------------------------------------------------------- */
-
-static const char *load(SSL_CTX *context, enum rlk_tls_files which, const char *path)
-{
-	BIO *pem = BIO_new(BIO_s_mem()); /* OpenSSL wipes it when it grows or is freed. */
-	const char *wrong = pem != NULL ? read_file(path, pem) : no_memory;
-
-	if (wrong == NULL) {
-		wrong = which == RLK_TLS_KEY ? use_key(context, pem)
-					     : use_certificates(context, which, pem);
-	}
-	BIO_free(pem);
-	return wrong;
-}
-
-static bool refuse(enum rlk_tls_files which, const char *wrong, char *why, size_t size)
+int rlk_tls_refuse(enum rlk_tls_files which, const char *wrong, char *why, size_t size)
 {
 	static const char *const options[] = {[RLK_TLS_CA] = "tls_ca_file",
 					      [RLK_TLS_KEY] = "tls_key_file",
 					      [RLK_TLS_CERT] = "tls_cert_file"};
 
 	snprintf(why, size, "%s: %s", options[which], wrong);
-	return false;
+	return REDLOCK_EINVAL;
 }
 
-bool rlk_tls_load(SSL_CTX *context, const struct rlk_tls_file *files, char *why, size_t size)
+static int use_file(SSL_CTX *context, enum rlk_tls_files which, const struct rlk_tls_file *file,
+		    char *why, size_t size)
+{
+	BIO *pem = BIO_new_mem_buf(file->bytes, (int)file->len);
+	const char *wrong;
+
+	if (pem == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	wrong = which == RLK_TLS_KEY ? use_key(context, pem)
+				     : use_certificates(context, which, pem);
+	BIO_free(pem);
+	return wrong == NULL ? 0 : rlk_tls_refuse(which, wrong, why, size);
+}
+
+/* ---- The context ----------------------------------------------------------------------------- */
+
+static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *why, size_t size)
 {
 	/* With the key first, OpenSSL accepts each file by itself, and a mismatch shows at the end.
 	 */
 	static const enum rlk_tls_files order[] = {RLK_TLS_CA, RLK_TLS_KEY, RLK_TLS_CERT};
-	const char *path, *wrong;
-	int i;
+	int i, status = 0;
 
 	if (files[RLK_TLS_CA].path == NULL) {
 		SSL_CTX_set_default_verify_paths(context);
 	}
-	for (i = 0; i < RLK_TLS_FILES; i++) {
-		path = files[order[i]].path;
-		wrong = path != NULL ? load(context, order[i], path) : NULL;
-		if (wrong != NULL) {
-			return refuse(order[i], wrong, why, size);
+	for (i = 0; i < RLK_TLS_FILES && status == 0; i++) {
+		if (files[order[i]].path != NULL) {
+			status = use_file(context, order[i], &files[order[i]], why, size);
 		}
 	}
-	return files[RLK_TLS_KEY].path == NULL || SSL_CTX_check_private_key(context) == 1 ||
-	       refuse(RLK_TLS_KEY, "not the key of tls_cert_file", why, size);
+	if (status == 0 && files[RLK_TLS_KEY].path != NULL &&
+	    SSL_CTX_check_private_key(context) != 1) {
+		return rlk_tls_refuse(RLK_TLS_KEY, "not the key of tls_cert_file", why, size);
+	}
+	return status;
+}
+
+/* TLS 1.2 at least. OpenSSL's configuration, which is the machine's policy, may ask for more. */
+static bool require_version(SSL_CTX *context)
+{
+	return SSL_CTX_get_min_proto_version(context) >= TLS1_2_VERSION ||
+	       SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1;
+}
+
+int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, char *why, size_t size)
+{
+	SSL_CTX *next = SSL_CTX_new(TLS_client_method());
+	int status = REDLOCK_ENOMEM;
+
+	if (next != NULL && require_version(next)) {
+		SSL_CTX_set_options(next, SSL_OP_NO_RENEGOTIATION);
+		SSL_CTX_set_mode(next, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+		SSL_CTX_set_read_ahead(next, 1); /* One system call for a record, not two. */
+		rlk_tls_verify(next);
+		status = use_files(next, files, why, size);
+	}
+	ERR_clear_error();
+	if (status != 0) {
+		SSL_CTX_free(next);
+		return status;
+	}
+	SSL_CTX_free(*context); /* Connections keep what they need of it. */
+	*context = next;
+	return 0;
 }

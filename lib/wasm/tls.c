@@ -15,10 +15,10 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 }
 
 /* The program reads files again that have changed, at each tlsStart(). */
-bool rlk_tls_renew(struct rlk_tls *tls, char *news, size_t size)
+enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
 {
-	(void)tls, (void)news, (void)size;
-	return false;
+	(void)tls, (void)why, (void)size;
+	return RLK_TLS_UNCHANGED;
 }
 
 void rlk_tls_close(struct rlk_tls *tls)

@@ -5,6 +5,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
+
+#include "client/memory.h"
+#include "redis/tls.h"
 
 static char trace[1 << 14];
 
@@ -102,4 +106,45 @@ RIG_TEST(a_certificate_and_its_key_are_renewed_one_after_the_other, tls_certs)
 		"tls_key_file: not the key of tls_cert_file; the previous ones are still used");
 	write_over("now.key", "client.key");
 	connect_anew("they were reloaded");
+}
+
+RIG_TEST(each_failed_renewal_causes_one_warning, tls_certs)
+{
+	open_with(NULL);
+	rig_connect();
+	for (int i = 0; i < 2; i++) {
+		ck_assert_int_eq(remove(tls_file("now.ca")), 0);
+		connect_anew("warning: the TLS files cannot be reloaded");
+		connect_anew("node 1: up");
+		ck_assert_ptr_null(strstr(trace, "warning"));
+		write_over("now.ca", "ca.crt");
+		connect_anew("they were reloaded");
+	}
+}
+
+/* Unlike wrong permissions, a lack of file descriptors also stops root. */
+RIG_TEST(a_file_that_could_not_be_read_is_tried_again_and_parsed_once, tls_certs)
+{
+	struct rlk_tls tls = {0};
+	struct rlimit limit;
+	char why[128];
+	enum rlk_tls_renewal result;
+
+	tls_open(0, "server", NULL);
+	write_over("now.ca", "ca.crt");
+	rig.options.tls_ca_file = tls_file("now.ca");
+	rig.options.allocator = &rlk_libc_allocator;
+	ck_assert_int_eq(rlk_tls_open(&tls, &rig.options, why, sizeof why), 0);
+	write_over("now.ca", "server.crt");
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	(void)setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
+	result = rlk_tls_renew(&tls, why, sizeof why);
+	(void)setrlimit(RLIMIT_NOFILE, &limit);
+	ck_assert_int_eq(result, RLK_TLS_FAILED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_RELOADED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_UNCHANGED);
+	write_over("now.ca", "garbage.pem");
+	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_FAILED);
+	ck_assert_int_eq(rlk_tls_renew(&tls, why, sizeof why), RLK_TLS_UNCHANGED);
+	rlk_tls_close(&tls);
 }
