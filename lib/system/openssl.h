@@ -44,9 +44,10 @@ bool rlk_openssl_load(char *why, size_t size);
 	X(SSL_new) X(SSL_read) X(SSL_set_bio) X(SSL_set_connect_state) X(SSL_set_ex_data) \
 	X(SSL_write) X(TLS_client_method) X(X509_NAME_ENTRY_get_data) X(X509_NAME_get_entry) \
 	X(X509_NAME_get_index_by_NID) X(X509_STORE_CTX_get0_cert) X(X509_STORE_CTX_get_error) \
-	X(X509_STORE_CTX_get_ex_data) X(X509_STORE_add_cert) X(X509_VERIFY_PARAM_set1_host) \
-	X(X509_VERIFY_PARAM_set1_ip_asc) X(X509_VERIFY_PARAM_set_hostflags) X(X509_free) \
-	X(X509_get_ext_d2i) X(X509_get_subject_name) X(X509_verify_cert_error_string)
+	X(X509_STORE_CTX_get_ex_data) X(X509_STORE_add_cert) X(X509_STORE_set_flags) \
+	X(X509_VERIFY_PARAM_set1_host) X(X509_VERIFY_PARAM_set1_ip_asc) \
+	X(X509_VERIFY_PARAM_set_hostflags) X(X509_free) X(X509_get_ext_d2i) \
+	X(X509_get_subject_name) X(X509_verify_cert_error_string)
 /* clang-format on */
 
 extern struct rlk_openssl {
@@ -123,6 +124,7 @@ extern struct rlk_openssl {
 #define X509_STORE_CTX_get_error rlk_openssl.X509_STORE_CTX_get_error_
 #define X509_STORE_CTX_get_ex_data rlk_openssl.X509_STORE_CTX_get_ex_data_
 #define X509_STORE_add_cert rlk_openssl.X509_STORE_add_cert_
+#define X509_STORE_set_flags rlk_openssl.X509_STORE_set_flags_
 #define X509_VERIFY_PARAM_set1_host rlk_openssl.X509_VERIFY_PARAM_set1_host_
 #define X509_VERIFY_PARAM_set1_ip_asc rlk_openssl.X509_VERIFY_PARAM_set1_ip_asc_
 #define X509_VERIFY_PARAM_set_hostflags rlk_openssl.X509_VERIFY_PARAM_set_hostflags_

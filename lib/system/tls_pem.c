@@ -99,6 +99,9 @@ static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *w
 
 	if (files[RLK_TLS_CA].path == NULL) {
 		SSL_CTX_set_default_verify_paths(context);
+	} else {
+		/* An authority that the user names is trusted even if it is not a root. */
+		X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
 	}
 	for (i = 0; i < RLK_TLS_FILES && status == 0; i++) {
 		if (files[order[i]].path != NULL) {

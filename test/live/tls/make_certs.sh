@@ -88,6 +88,14 @@ quietly openssl req -x509 -new -key impostor.key -subj "/CN=test authority ca" -
 leaf forged impostor /CN=forged 30 'DNS:localhost
 authorityKeyIdentifier = none'
 leaf strange stranger /CN=strange 30 DNS:localhost,IP:127.0.0.1
+# An intermediate authority, and a server that sends it along.
+new_key issuer.key
+echo 'basicConstraints = critical,CA:TRUE' >issuer.ext
+quietly openssl req -new -key issuer.key -subj "/CN=test authority issuer" -out issuer.csr
+quietly openssl x509 -req -in issuer.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 30 \
+	-extfile issuer.ext -out issuer.crt
+leaf issued issuer /CN=issued 30 DNS:localhost
+cat issuer.crt >>issued.crt
 leaf client ca /CN=client 30
 leaf client-strange stranger /CN=client 30
 new_key another.key

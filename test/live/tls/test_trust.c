@@ -2,6 +2,8 @@
  * and how it is said that another one is not. */
 #include "tls_rig.h"
 
+#include <stdlib.h>
+
 #define OLD "tls-protocols TLSv1.2\n"
 #define ASKS "tls-auth-clients yes\n"
 
@@ -28,6 +30,7 @@ static const struct {
 	{"self", "localhost", .refused = NULL, .ca = "self.crt"},
 	{"forged", "localhost",
 	 .refused = "certificate is from an unknown CA (certificate signature failure)"},
+	{"issued", "localhost", .refused = NULL, .ca = "issuer.crt"},
 	{"strange", "localhost", .refused = "certificate is from an unknown CA"},
 	{"strange", "localhost", .refused = NULL, .ca = "stranger.crt"},
 	{"server", "localhost", .refused = "certificate is from an unknown CA", .ca = ""},
@@ -57,6 +60,15 @@ RIG_TESTS(a_server_is_believed_for_its_certificate_or_refused_in_words, tls_cert
 		rig.options.tls_ca_file = ca[0] ? tls_file(ca) : NULL;
 	}
 	expect(servers[_i].refused);
+}
+
+RIG_TEST(an_intermediate_authority_in_the_store_of_the_system_needs_its_root, tls_certs)
+{
+	tls_open(1, "issued", NULL);
+	rig.options.tls_ca_file = NULL;
+	ck_assert_int_eq(setenv("SSL_CERT_FILE", tls_file("issuer.crt"), 1), 0);
+	tls_expect_refused("unknown CA (unable to get issuer certificate)");
+	ck_assert_int_eq(unsetenv("SSL_CERT_FILE"), 0);
 }
 
 static const struct {
