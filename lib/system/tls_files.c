@@ -103,6 +103,21 @@ static const char *read_file(const struct rlk_tls *tls, struct rlk_tls_file *fil
 	return wrong;
 }
 
+/* Whether OpenSSL skips a byte order mark depends on its version, and on what precedes the mark in
+ * a concatenation of files. It always skips empty lines. */
+static void blank_byte_order_marks(struct rlk_tls_file *file)
+{
+	static const char marked[] = "\xef\xbb\xbf-----BEGIN ";
+	size_t i;
+
+	for (i = 0; i + sizeof marked - 1 <= file->len; i++) {
+		if (file->bytes[i] == marked[0] &&
+		    memcmp(file->bytes + i, marked, sizeof marked - 1) == 0) {
+			memset(file->bytes + i, '\n', 3);
+		}
+	}
+}
+
 /* ---- Keeping up with changes ----------------------------------------------------------------- */
 
 static bool look(struct rlk_tls_file *file)
@@ -144,6 +159,7 @@ static const char *refresh(struct rlk_tls *tls, struct rlk_tls_file *file)
 		free_bytes(tls, &next);
 		return wrong;
 	}
+	blank_byte_order_marks(&next);
 	free_bytes(tls, file);
 	*file = next;
 	tls->unparsed = true;
