@@ -16,9 +16,9 @@ static bool loaded;
 
 /* Never a name without a version: macOS aborts a program that loads its libssl.dylib. */
 #ifdef __APPLE__
-static const char *const names[] = {"libssl.3.dylib", "libssl.1.1.dylib"};
+static const char *const names[] = {"libssl.3.dylib", "libssl.4.dylib", "libssl.1.1.dylib"};
 #else
-static const char *const names[] = {"libssl.so.3", "libssl.so.1.1"};
+static const char *const names[] = {"libssl.so.3", "libssl.so.4", "libssl.so.1.1"};
 #endif
 
 /* dlsym() also searches the dependencies of @library, so libcrypto is the matching one. */
@@ -66,8 +66,7 @@ bool rlk_openssl_load(char *why, size_t size)
 	if (!loaded) {
 		snprintf(why, size,
 			 "TLS (rediss://) needs OpenSSL 1.1.1 or 3: install the package that has "
-			 "%s, "
-			 "such as libssl3 or openssl-libs",
+			 "%s, such as libssl3 or openssl-libs (OpenSSL 4 also works)",
 			 names[0]);
 	}
 	return loaded;

@@ -1,7 +1,7 @@
 /* openssl.h - OpenSSL, either linked or, with RLK_LOAD_OPENSSL, loaded when a node first needs it.
  *
- * A loaded OpenSSL may be 1.1.1 or 3, whichever version the headers had. So use none of its structs
- * and inline functions. A function must be in both lists below, or that build fails. */
+ * A loaded OpenSSL may be 1.1.1, 3 or 4, whichever version the headers had. So use none of its
+ * structs and inline functions. A function must be in both lists below, or that build fails. */
 #ifndef RLK_SYSTEM_OPENSSL_H
 #define RLK_SYSTEM_OPENSSL_H
 
@@ -54,7 +54,7 @@ extern struct rlk_openssl {
 #define X(name) __typeof__(name) *name##_;
 	RLK_OPENSSL_CALLS(X)
 #undef X
-	/* 1.1.1 and 3 pack error codes differently. */
+	/* 1.1.1 packs error codes differently from later versions. */
 	int library_shift;
 	unsigned long reason_mask;
 } rlk_openssl;
