@@ -43,6 +43,8 @@ endif
 # The settings of this machine are not for tests.
 test_env = environment({'REDLOCK_CONFIG': '/dev/null'})
 test_env.append('PATH', server_dir)
+# GCC's default would miss a pointer into the stack of a function that has returned.
+test_env.prepend('ASAN_OPTIONS', 'detect_stack_use_after_return=1')
 valgrind_env = test_env
 valgrind_env.set('CK_TIMEOUT_MULTIPLIER', '30')
 valgrind_env.set('SIM_SCHEDULES', '200')

@@ -50,10 +50,16 @@ static void keep_node(struct box *box, struct redlock_node_status *node)
 	keep(box, &node->owner, node->owner_len);
 }
 
+_Static_assert(sizeof(struct redlock_inspection) -
+			       offsetof(struct redlock_inspection, error_codes) <=
+		       sizeof(uint64_t),
+	       "an inspection has a new member: if it is a pointer, copy what it points to");
+
 static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 {
 	struct redlock_inspection *copy;
 	struct redlock_node_status node, *nodes;
+	struct redlock_holder *holder;
 	struct redlock_list *lists;
 	enum redlock_node_error *codes;
 	bool *can_vote;
@@ -66,14 +72,15 @@ static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 		node = lent->nodes[i];
 		keep_node(&box, &node);
 	}
-	copy = malloc(sizeof *copy +
+	copy = malloc(sizeof *copy + sizeof *holder +
 		      lent->node_count * (sizeof *nodes + sizeof *codes + sizeof *can_vote) +
 		      lent->list_count * sizeof *lists + box.used);
 	if (copy == NULL) {
 		return NULL;
 	}
 	nodes = (struct redlock_node_status *)(copy + 1);
-	lists = (struct redlock_list *)(nodes + lent->node_count);
+	holder = (struct redlock_holder *)(nodes + lent->node_count);
+	lists = (struct redlock_list *)(holder + 1);
 	codes = (enum redlock_node_error *)(lists + lent->list_count);
 	can_vote = (bool *)(codes + lent->node_count);
 	box = (struct box){.at = (char *)(can_vote + lent->node_count)};
@@ -87,6 +94,7 @@ static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
 	keep_text(&box, &mismatch);
 	*copy = *lent;
 	copy->mismatch = mismatch;
+	copy->holder = lent->holder != NULL ? memcpy(holder, lent->holder, sizeof *holder) : NULL;
 	copy->nodes = nodes;
 	copy->lists = lists;
 	copy->can_vote = can_vote;

@@ -127,7 +127,7 @@ RIG_TEST(an_inspection_is_kept_after_its_client, rig_3)
 {
 	struct redlock_blocking *client = opened();
 	struct redlock_mutex *mutex = mutex_of(client);
-	struct redlock_inspection *inspection = NULL;
+	struct redlock_inspection *inspection = NULL, *later = NULL;
 	char token[REDLOCK_TOKEN_MAX + 1];
 	size_t i, owned = 0;
 
@@ -138,6 +138,8 @@ RIG_TEST(an_inspection_is_kept_after_its_client, rig_3)
 	server_do(&rig.servers.at[2], "CONFIG SET maxmemory 1");
 	ck_assert_int_eq(redlock_blocking_inspect(client, NAME, strlen(NAME), &inspection), 0);
 	server_do(&rig.servers.at[2], "CONFIG SET maxmemory 0");
+	ck_assert_int_eq(redlock_blocking_inspect(client, "other", 5, &later), 0);
+	free(later);
 	redlock_mutex_free(mutex);
 	ck_assert_int_eq(redlock_blocking_close(client), 0);
 	ck_assert_uint_eq(inspection->node_count, 3);
@@ -154,6 +156,8 @@ RIG_TEST(an_inspection_is_kept_after_its_client, rig_3)
 	}
 	ck_assert_uint_eq(owned, 3);
 	ck_assert_uint_eq(inspection->voters, 2);
+	ck_assert(inspection->holder->held);
+	ck_assert_str_eq(inspection->holder->owner, token);
 	free(inspection);
 }
 
