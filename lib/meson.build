@@ -39,8 +39,8 @@ redlock_sources = redlock_text_sources + files(
 )
 # The native platform. wasm/ takes its place in the WebAssembly module: see wasm/build.sh.
 redlock_system_sources = files(
-  'system/fork.c', 'system/hiredis_version.c', 'system/resolve.c', 'system/socket.c',
-  'system/thread.c',
+  'system/fork.c', 'system/fork_gate.c', 'system/hiredis_version.c', 'system/resolve.c',
+  'system/socket.c', 'system/thread.c',
 )
 
 # dladdr() is in libc since glibc 2.34.

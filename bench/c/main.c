@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../../lib/system/standard_streams.h"
 #include "child_process.h"
 #include "clock.h"
 #include "contend.h"
@@ -293,6 +294,7 @@ int main(int argc, char **argv)
 		fputs("usage: redlock-bench CONTENDER [NODE-URL...] [NAME=NUMBER...]\n", stderr);
 		return EXIT_USAGE;
 	}
+	rlk_reserve_standard_streams();
 	redlock_options_init(&defaults);
 	for (which = 0; which < NUMBERS; which++) {
 		*place_of(&plan, which) = numbers[which].usual;

@@ -58,7 +58,8 @@ struct redlock_completion {
 	 * evict locks or fail over unnoticed. A client delivers each warning once, with its next
 	 * result at the latest, so a warning may be unrelated to this operation. The string is
 	 * valid until the next redlock_completions_take() or redlock_completions_free() on the same
-	 * queue. */
+	 * queue. However, as long as the thread that took it is running, other threads can take
+	 * results without invalidating it. */
 	const char *warnings;
 };
 

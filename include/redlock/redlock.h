@@ -43,7 +43,12 @@
  *              close the client, which neither releases nor sends anything. The memory is reclaimed
  *              the next time the child runs the loop, after uv_loop_fork(), and leaks if the child
  *              never does. That run of the loop also calls pending callbacks, and on_lost for each
- *              lock that was held, with REDLOCK_EFORKED.
+ *              lock that was held, with REDLOCK_EFORKED. The program can fork at any moment,
+ *              because fork() waits for the library's calls to OpenSSL, and for up to 250 ms for
+ *              its host name lookups.
+ *   Streams    If standard input, output or error is closed, the library opens a placeholder for
+ *              it, so that no socket gets its number. Using the stream still fails, and exec()
+ *              closes the placeholder. Use dup2() or freopen() to replace it.
  *   Signals    The library installs no signal handlers and never raises SIGPIPE.
  *   Clocks     Time is measured with CLOCK_BOOTTIME where it is available. That clock keeps running
  *              while the machine is suspended, and cannot be set. A lease is counted from just

@@ -10,6 +10,7 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
+#include "../system/standard_streams.h"
 #include "../system/thread.h"
 #include "../text/status.h"
 #include "call.h"
@@ -38,10 +39,26 @@ static bool may_open_files(void)
 	return error == 0;
 }
 
+/* Once a process has a loop, libuv opens a pipe in each of its children. The program may have
+ * closed a standard stream by then, so this handler must run first. */
+static void reserve_streams_in_children(void)
+{
+	(void)pthread_atfork(NULL, NULL, rlk_reserve_standard_streams);
+}
+
+static int init_loop(uv_loop_t *loop)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, reserve_streams_in_children);
+	rlk_reserve_standard_streams();
+	return may_open_files() ? uv_loop_init(loop) : UV_EMFILE;
+}
+
 static int open_loop(uv_loop_t *loop, uv_async_t *wake, uv_async_cb on_wake,
 		     struct redlock_error *error)
 {
-	int failed = may_open_files() ? uv_loop_init(loop) : UV_EMFILE;
+	int failed = init_loop(loop);
 
 	if (failed == 0) {
 		failed = uv_async_init(loop, wake, on_wake);
@@ -64,7 +81,7 @@ static void *run_thread(void *data)
 {
 	struct redlock_blocking *client = data;
 	struct rlk_call *call, *next;
-	bool unused;
+	bool unused, has_tls = client->client->has_tls;
 
 	pthread_mutex_lock(&client->guard); /* Wait until client->thread is set. */
 	pthread_mutex_unlock(&client->guard);
@@ -81,6 +98,9 @@ static void *run_thread(void *data)
 	}
 	if (unused) {
 		rlk_blocking_drop(client); /* No other thread knows it. */
+	}
+	if (has_tls) {
+		rlk_tls_end_thread();
 	}
 	return NULL;
 }

@@ -16,6 +16,7 @@
 #endif
 
 #include "../redis/platform.h"
+#include "../system/standard_streams.h"
 #include "../text/secret.h"
 #include "../text/status.h"
 #include "call.h"
@@ -23,14 +24,22 @@
 /* Further warnings are dropped until the program takes a result. */
 #define WARNINGS_SIZE_MAX 65536
 
+/* The warnings that one thread took last. It may still be reading them when another thread takes
+ * the next result. */
+struct lent_warnings {
+	struct lent_warnings *next;
+	pthread_t thread;
+	char *lines;
+};
+
 struct redlock_completions {
 	pthread_mutex_t guard;
 	struct rlk_completion *first, **last;
 	int files[2];	/* To read, and to write: one and the same with eventfd(). */
 	unsigned users; /* The program, and each operation under way. */
 	struct rlk_process process;
-	char *warnings;	      /* For the next result that is taken, or NULL. */
-	char *warnings_taken; /* The program may still be reading these. */
+	char *warnings; /* For the next result that is taken, or NULL. */
+	struct lent_warnings *lent;
 };
 
 /* ---- The file -------------------------------------------------------------------------------- */
@@ -90,6 +99,17 @@ static void free_entry(struct rlk_completion *entry)
 	free(entry);
 }
 
+static void free_lent(struct lent_warnings *lent)
+{
+	struct lent_warnings *next;
+
+	for (; lent != NULL; lent = next) {
+		next = lent->next;
+		free(lent->lines);
+		free(lent);
+	}
+}
+
 static void drop(struct redlock_completions *completions)
 {
 	int cancelling = enter(completions);
@@ -105,7 +125,7 @@ static void drop(struct redlock_completions *completions)
 		free_entry(entry);
 	}
 	free(completions->warnings);
-	free(completions->warnings_taken);
+	free_lent(completions->lent);
 	close_files(completions->files);
 	pthread_mutex_destroy(&completions->guard);
 	rlk_process_forget(&completions->process);
@@ -216,13 +236,25 @@ void rlk_completion_pass_warnings(const struct rlk_completion *entry,
 	client->warnings = NULL;
 }
 
-/* With the guard. */
+/* With the guard. If there is no memory, the warnings wait for the next result. */
 static const char *take_warnings(struct redlock_completions *completions)
 {
-	free(completions->warnings_taken);
-	completions->warnings_taken = completions->warnings;
+	struct lent_warnings **at = &completions->lent;
+
+	while (*at != NULL && pthread_equal((*at)->thread, pthread_self()) == 0) {
+		at = &(*at)->next;
+	}
+	if (*at == NULL) {
+		*at = calloc(1, sizeof **at);
+	}
+	if (*at == NULL) {
+		return NULL;
+	}
+	free((*at)->lines);
+	(*at)->thread = pthread_self();
+	(*at)->lines = completions->warnings;
 	completions->warnings = NULL;
-	return completions->warnings_taken;
+	return (*at)->lines;
 }
 
 /* ---- The program's --------------------------------------------------------------------------- */
@@ -234,6 +266,7 @@ int redlock_completions_new(struct redlock_completions **out)
 	if (out == NULL) {
 		return REDLOCK_EINVAL;
 	}
+	rlk_reserve_standard_streams();
 	completions = calloc(1, sizeof *completions);
 	if (completions == NULL || open_files(completions->files) != 0) {
 		free(completions);

@@ -22,6 +22,7 @@ static redisAsyncContext *begin(const struct rlk_link *link)
 {
 	const struct rlk_url *url = &link->url;
 
+	rlk_socket_prepare();
 	return url->kind == RLK_URL_UNIX
 		       ? redisAsyncConnectUnix(url->path)
 		       : redisAsyncConnect(link->connecting.addresses[link->connecting.address - 1],

@@ -51,6 +51,8 @@ void rlk_links_forked(struct rlk_links *all);
 
 /* ---- Sockets --------------------------------------------------------------------------------- */
 
+/* Call this before opening a socket, so that it does not take the place of a standard stream. */
+void rlk_socket_prepare(void);
 /* Set up a new socket to the server of @url: no delay, a dead peer is noticed, and no SIGPIPE. */
 void rlk_socket_tune(int fd, const struct rlk_url *url);
 /* As send(), without a signal. */
@@ -81,10 +83,6 @@ bool rlk_is_address(const char *host);
  * NULL: out of memory. */
 struct rlk_resolver *rlk_resolver_open(struct rlk_ios *ios, void (*answered)(void *data),
 				       void *data);
-/* Call in a forked child, which has no threads for the look-ups. False: such a thread was using
- * @resolver at the fork. Then @resolver can be neither used nor closed, and does not keep the loop
- * alive. */
-bool rlk_resolver_forked(struct rlk_resolver *resolver);
 /* All look-ups must be dropped. */
 void rlk_resolver_close(struct rlk_resolver *resolver);
 

@@ -100,6 +100,12 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size);
 void rlk_tls_close(struct rlk_tls *tls);
 
+/* ---- Only on platforms with threads ---------------------------------------------------------- */
+
+/* Call this before a thread of ours that has used TLS exits. Otherwise, OpenSSL cleans up after
+ * the thread by itself, under a lock that a forked child could inherit. */
+void rlk_tls_end_thread(void);
+
 /* ---- Only between the files of lib/system ---------------------------------------------------- */
 
 /* The method by which OpenSSL uses a socket; NULL: out of memory. */
@@ -137,6 +143,10 @@ static inline enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why,
 static inline void rlk_tls_close(struct rlk_tls *tls)
 {
 	(void)tls;
+}
+
+static inline void rlk_tls_end_thread(void)
+{
 }
 
 static inline bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer,

@@ -62,10 +62,4 @@ void rlk_links_forked(struct rlk_links *all)
 		close_copy(link->liveness.ac);
 		rlk_link_disconnect(link);
 	}
-	if (all->resolver != NULL && !rlk_resolver_forked(all->resolver)) {
-		for (i = 0; i < all->cluster->node_count; i++) {
-			all->links[i].connecting.lookup = NULL;
-		}
-		all->resolver = NULL;
-	}
 }

@@ -1,7 +1,10 @@
 /* openssl.h - OpenSSL, either linked or, with RLK_LOAD_OPENSSL, loaded when a node first needs it.
  *
  * A loaded OpenSSL may be 1.1.1, 3 or 4, whichever version the headers had. So use none of its
- * structs and inline functions. A function must be in both lists below, or that build fails. */
+ * structs and inline functions. A function must be in both lists below, or that build fails.
+ *
+ * Almost any function of OpenSSL may take a global lock, so call it inside a gate of fork_gate.h.
+ */
 #ifndef RLK_SYSTEM_OPENSSL_H
 #define RLK_SYSTEM_OPENSSL_H
 
@@ -35,6 +38,7 @@ bool rlk_openssl_load(char *why, size_t size);
 	X(BIO_set_flags) X(BIO_set_init) X(ERR_clear_error) X(ERR_peek_error) \
 	X(ERR_peek_last_error) X(ERR_reason_error_string) X(EVP_PKEY_free) X(GENERAL_NAMES_free) \
 	X(GENERAL_NAME_get0_value) X(OPENSSL_init_ssl) X(OPENSSL_sk_num) X(OPENSSL_sk_value) \
+	X(OPENSSL_thread_stop) \
 	X(PEM_read_bio_PrivateKey) X(PEM_read_bio_X509_AUX) X(SSL_CTX_check_private_key) \
 	X(SSL_CTX_ctrl) X(SSL_CTX_free) X(SSL_CTX_get_cert_store) X(SSL_CTX_new) \
 	X(SSL_CTX_set_client_cert_cb) X(SSL_CTX_set_default_verify_paths) X(SSL_CTX_set_options) \
@@ -89,6 +93,7 @@ extern struct rlk_openssl {
 #define OPENSSL_init_ssl rlk_openssl.OPENSSL_init_ssl_
 #define OPENSSL_sk_num rlk_openssl.OPENSSL_sk_num_
 #define OPENSSL_sk_value rlk_openssl.OPENSSL_sk_value_
+#define OPENSSL_thread_stop rlk_openssl.OPENSSL_thread_stop_
 #define PEM_read_bio_PrivateKey rlk_openssl.PEM_read_bio_PrivateKey_
 #define PEM_read_bio_X509_AUX rlk_openssl.PEM_read_bio_X509_AUX_
 #define SSL_CTX_check_private_key rlk_openssl.SSL_CTX_check_private_key_

@@ -23,6 +23,7 @@
 #include "../redis/io.h"
 #include "../redis/url.h"
 #include "../text/idna.h"
+#include "fork_gate.h"
 #include "thread.h"
 
 /* The system's resolver calls modules that are no concern of ours. */
@@ -56,53 +57,30 @@ bool rlk_is_address(const char *host)
 	return true;
 }
 
-/* ---- Waking the loop ------------------------------------------------------------------------- */
-
-/* libuv marks an async handle as busy during uv_async_send(), and a loop that finds the mark spins
- * until it is gone. In a forked child, no thread would ever remove it. This mutex makes fork()
- * wait for the call to return. It is global because fork handlers take no arguments. */
-static pthread_mutex_t waking = PTHREAD_MUTEX_INITIALIZER;
-static bool handlers_installed;
-
-static void before_fork(void)
-{
-	pthread_mutex_lock(&waking);
-}
-
-static void in_parent(void)
-{
-	pthread_mutex_unlock(&waking);
-}
-
-static void in_child(void)
-{
-	handlers_installed = true; /* A child repeats a pthread_once() that the fork interrupted. */
-	pthread_mutex_unlock(&waking);
-}
-
-static void install_fork_handlers(void)
-{
-	if (!handlers_installed) {
-		(void)pthread_atfork(before_fork, in_parent, in_child);
-	}
-}
-
-static void wake_loop(struct rlk_resolver *resolver)
-{
-	pthread_mutex_lock(&waking);
-	uv_async_send(&resolver->wake);
-	pthread_mutex_unlock(&waking);
-}
-
 /* ---- The resolver ---------------------------------------------------------------------------- */
+
+/* A forked child closes its copy of the resolver, so it must not inherit a locked guard. The gate
+ * also covers uv_async_send(), which marks the handle as busy: a loop that finds that mark spins
+ * until it is gone. */
+static void lock_resolver(struct rlk_resolver *resolver)
+{
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	pthread_mutex_lock(&resolver->guard);
+}
+
+static void unlock_resolver(struct rlk_resolver *resolver)
+{
+	pthread_mutex_unlock(&resolver->guard);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
+}
 
 static void leave(struct rlk_resolver *resolver)
 {
 	bool last;
 
-	pthread_mutex_lock(&resolver->guard);
+	lock_resolver(resolver);
 	last = --resolver->refs == 0;
-	pthread_mutex_unlock(&resolver->guard);
+	unlock_resolver(resolver);
 	if (last) {
 		pthread_mutex_destroy(&resolver->guard);
 		free(resolver);
@@ -121,10 +99,8 @@ static void on_wake(uv_async_t *wake)
 struct rlk_resolver *rlk_resolver_open(struct rlk_ios *ios, void (*answered)(void *data),
 				       void *data)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct rlk_resolver *resolver = calloc(1, sizeof *resolver);
 
-	pthread_once(&once, install_fork_handlers);
 	if (resolver == NULL || pthread_mutex_init(&resolver->guard, NULL) != 0) {
 		free(resolver);
 		return NULL;
@@ -155,21 +131,11 @@ static void on_closed(uv_handle_t *handle)
 	ios->closed(ios);
 }
 
-bool rlk_resolver_forked(struct rlk_resolver *resolver)
-{
-	if (pthread_mutex_trylock(&resolver->guard) != 0) {
-		uv_unref((uv_handle_t *)&resolver->wake);
-		return false;
-	}
-	pthread_mutex_unlock(&resolver->guard);
-	return true;
-}
-
 void rlk_resolver_close(struct rlk_resolver *resolver)
 {
-	pthread_mutex_lock(&resolver->guard);
+	lock_resolver(resolver);
 	resolver->open = false;
-	pthread_mutex_unlock(&resolver->guard);
+	unlock_resolver(resolver);
 	uv_close((uv_handle_t *)&resolver->wake, on_closed);
 }
 
@@ -219,14 +185,16 @@ static void *run(void *data)
 	struct rlk_resolver *resolver = lookup->resolver;
 	bool dropped;
 
+	rlk_fork_gate_enter(RLK_GATE_LOOKUP);
 	resolve(lookup->host, &lookup->found);
-	pthread_mutex_lock(&resolver->guard);
+	rlk_fork_gate_leave(RLK_GATE_LOOKUP);
+	lock_resolver(resolver);
 	lookup->over = true;
 	dropped = lookup->dropped;
 	if (resolver->open && !dropped) {
-		wake_loop(resolver);
+		uv_async_send(&resolver->wake);
 	}
-	pthread_mutex_unlock(&resolver->guard);
+	unlock_resolver(resolver);
 	if (dropped) {
 		free(lookup);
 	}
@@ -250,9 +218,9 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 		return ENAMETOOLONG; /* It is UTF-8: see url.c. */
 	}
 	lookup->resolver = resolver;
-	pthread_mutex_lock(&resolver->guard);
+	lock_resolver(resolver);
 	resolver->refs++;
-	pthread_mutex_unlock(&resolver->guard);
+	unlock_resolver(resolver);
 	failed = rlk_thread_start(&thread, STACK_SIZE, run, lookup);
 	if (failed != 0) {
 		free(lookup);
@@ -268,9 +236,9 @@ const struct rlk_found *rlk_lookup_found(const struct rlk_lookup *lookup)
 {
 	bool over;
 
-	pthread_mutex_lock(&lookup->resolver->guard);
+	lock_resolver(lookup->resolver);
 	over = lookup->over;
-	pthread_mutex_unlock(&lookup->resolver->guard);
+	unlock_resolver(lookup->resolver);
 	return over ? &lookup->found : NULL;
 }
 
@@ -283,10 +251,10 @@ void rlk_lookup_drop(struct rlk_lookup *lookup)
 		return;
 	}
 	resolver = lookup->resolver;
-	pthread_mutex_lock(&resolver->guard);
+	lock_resolver(resolver);
 	lookup->dropped = true;
 	over = lookup->over;
-	pthread_mutex_unlock(&resolver->guard);
+	unlock_resolver(resolver);
 	if (over) {
 		free(lookup);
 	}

@@ -4,6 +4,12 @@
 #include <fcntl.h>
 
 #include "socket_compat.h"
+#include "standard_streams.h"
+
+void rlk_socket_prepare(void)
+{
+	rlk_reserve_standard_streams();
+}
 
 static void no_pipe_signal(int fd)
 {

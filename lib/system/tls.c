@@ -19,6 +19,7 @@
 #include "../redis/platform.h"
 #include "../redis/url.h"
 #include "../text/idna.h"
+#include "fork_gate.h"
 #include "openssl.h"
 
 /* Maximum payload of a TLS record. */
@@ -115,7 +116,7 @@ static bool begin(struct rlk_tls_peer *peer, redisContext *c)
 	return c->err == 0;
 }
 
-int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
+static int read_records(struct rlk_tls_peer *peer, redisContext *c)
 {
 	char bytes[RECORD_MAX];
 	size_t had = c->reader->len;
@@ -142,7 +143,17 @@ int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
 	return REDIS_OK; /* Perhaps with c->err: the server's last replies still count. */
 }
 
-size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
+int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
+{
+	int status;
+
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	status = read_records(peer, c);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
+	return status;
+}
+
+static size_t write_records(struct rlk_tls_peer *peer, redisContext *c)
 {
 	size_t len = sdslen(c->obuf), sent = 0, part;
 	int n = 1;
@@ -164,6 +175,16 @@ size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
 		peer->error = ERR_peek_error();
 		ERR_clear_error();
 	}
+	return sent;
+}
+
+size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c)
+{
+	size_t sent;
+
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	sent = write_records(peer, c);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	return sent;
 }
 
@@ -205,8 +226,8 @@ static bool expect(SSL *ssl, const char *host)
 	       SSL_set_tlsext_host_name(ssl, name) == 1;
 }
 
-bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-		   const char *host, char *why, size_t size)
+static bool start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
+		  const char *host, char *why, size_t size)
 {
 	BIO *bio = BIO_new(tls->socket);
 	const char *fault = NULL;
@@ -232,6 +253,17 @@ bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAs
 	return true;
 }
 
+bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
+		   const char *host, char *why, size_t size)
+{
+	bool started;
+
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	started = start(tls, peer, ac, host, why, size);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
+	return started;
+}
+
 bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 {
 	return peer->ssl != NULL && !SSL_is_init_finished(peer->ssl);
@@ -240,6 +272,15 @@ bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 void rlk_tls_end(struct rlk_tls_peer *peer)
 {
 	peer->shaken = peer->ssl != NULL && SSL_is_init_finished(peer->ssl);
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
 	SSL_free(peer->ssl);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	peer->ssl = NULL;
+}
+
+void rlk_tls_end_thread(void)
+{
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	OPENSSL_thread_stop();
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 }

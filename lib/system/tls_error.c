@@ -11,6 +11,7 @@
 #include "../redis/tls.h"
 #include "../redis/url.h"
 #include "../text/idna.h"
+#include "fork_gate.h"
 #include "openssl.h"
 
 /* ---- Whose certificate? ---------------------------------------------------------------------- */
@@ -208,7 +209,9 @@ bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *a
 		code = REDLOCK_NODE_ERROR_CLIENT_CERT;
 		words = "the server asks for a client " RLK_PHRASE_CLIENT_CERT;
 	} else if (peer->error != 0) {
+		rlk_fork_gate_enter(RLK_GATE_BRIEF);
 		words = in_words(peer->error, &code);
+		rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	} else if (!peer->shaken) {
 		words = ac->c.errstr;
 		code = rlk_node_error_classify(words);

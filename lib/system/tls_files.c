@@ -18,6 +18,7 @@
 #include "../redis/tls.h"
 #include "../text/file.h"
 #include "../text/secret.h"
+#include "fork_gate.h"
 #include "openssl.h"
 
 #define FIRST_CAPACITY 4096
@@ -172,7 +173,7 @@ static int out_of_memory(char *why, size_t size)
 	return REDLOCK_ENOMEM;
 }
 
-/* This does not call OpenSSL. */
+/* This stays outside the fork gate: it may wait for a pipe, and calls the program's allocator. */
 static int refresh_all(struct rlk_tls *tls, char *why, size_t size)
 {
 	enum rlk_tls_files which;
@@ -190,8 +191,11 @@ static int refresh_all(struct rlk_tls *tls, char *why, size_t size)
 
 static int parse_all(struct rlk_tls *tls, char *why, size_t size)
 {
-	int status = rlk_tls_load(&tls->context, tls->files, why, size);
+	int status;
 
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	status = rlk_tls_load(&tls->context, tls->files, why, size);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	tls->unparsed = status == REDLOCK_ENOMEM;
 	return status == REDLOCK_ENOMEM ? out_of_memory(why, size) : status;
 }
@@ -218,22 +222,33 @@ static bool name(struct rlk_tls *tls, enum rlk_tls_files which, const char *path
 	return tls->files[which].path != NULL;
 }
 
-int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
+static int start_openssl(struct rlk_tls *tls, char *why, size_t size)
 {
-	int status;
-
 	if (!rlk_openssl_load(why, size)) {
 		return REDLOCK_EUNSUPPORTED;
 	}
 	/* OpenSSL would free its tables in exit(), while a client's thread may still be using them.
 	 */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
-	tls->allocator = options->allocator;
 	tls->socket = rlk_tls_socket();
-	if (tls->socket == NULL || !name(tls, RLK_TLS_CA, options->tls_ca_file) ||
+	ERR_clear_error();
+	return tls->socket == NULL ? out_of_memory(why, size) : 0;
+}
+
+int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, char *why, size_t size)
+{
+	int status;
+
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	status = start_openssl(tls, why, size);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
+	if (status != 0) {
+		return status;
+	}
+	tls->allocator = options->allocator;
+	if (!name(tls, RLK_TLS_CA, options->tls_ca_file) ||
 	    !name(tls, RLK_TLS_CERT, options->tls_cert_file) ||
 	    !name(tls, RLK_TLS_KEY, options->tls_key_file)) {
-		ERR_clear_error();
 		return out_of_memory(why, size);
 	}
 	status = refresh_all(tls, why, size);
@@ -264,7 +279,9 @@ void rlk_tls_close(struct rlk_tls *tls)
 			tls->allocator->free(tls->files[i].path, tls->allocator->data);
 		}
 	}
+	rlk_fork_gate_enter(RLK_GATE_BRIEF);
 	SSL_CTX_free(tls->context);
 	BIO_meth_free(tls->socket);
+	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	*tls = (struct rlk_tls){0};
 }

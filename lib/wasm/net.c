@@ -15,6 +15,10 @@ bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t 
 	return true;
 }
 
+void rlk_socket_prepare(void)
+{
+}
+
 void rlk_socket_tune(int fd, const struct rlk_url *url)
 {
 	host_begin(fd, url->address);

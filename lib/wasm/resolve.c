@@ -57,12 +57,6 @@ struct rlk_resolver *rlk_resolver_open(struct rlk_ios *ios, void (*answered)(voi
 	return resolver;
 }
 
-bool rlk_resolver_forked(struct rlk_resolver *resolver)
-{
-	(void)resolver;
-	return true;
-}
-
 void rlk_resolver_close(struct rlk_resolver *resolver)
 {
 	uv_close(&resolver->handle, on_closed);

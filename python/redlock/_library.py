@@ -138,9 +138,16 @@ _IN_WHEEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libredlock
 _MACOS_FOLDERS = "/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"
 
 
+_ssl_importer = 0  # A process ID.
+
+
 def load_pythons_openssl() -> None:
     """The library uses the libssl that the process has already, else the system's. After this call
     that is the one of Python's ssl module, which in conda, for example, is a private copy."""
+    global _ssl_importer
+    if _ssl_importer not in (0, os.getpid()):
+        return  # If the fork interrupted the parent's import, its lock is never released here.
+    _ssl_importer = os.getpid()
     with contextlib.suppress(ImportError):
         importlib.import_module("_ssl")
 

@@ -10,7 +10,7 @@ tests=$(cd "$(dirname "$0")" && pwd)
 support=$tests/../../test/support
 start_cluster 3
 start_plain_server
-if [ "$3" = test_tls.py ]; then
+if [ "$3" = test_tls.py ] || [ "$3" = test_tls_fork.py ]; then
 	mkfifo "$dir/urls"
 	python3 -B "$support/tls_servers.py" "$dir/certs" >"$dir/urls" &
 	children="$children $!"

@@ -179,6 +179,7 @@ asyncio.run(main())
         self.check("""
 import ctypes
 lock.acquire()
+time.sleep(0.5)  # Python itself hangs after such a fork if a thread was waiting for the GIL.
 child = ctypes.PyDLL(None).fork()
 if child == 0:
     told = threading.Event()
@@ -238,6 +239,20 @@ with lock:
     pass
 """)
         self.assertEqual(status, 0, complained)
+
+    def test_a_daemon_closes_its_standard_streams_and_then_forks_twice(self):
+        """Once it has had a loop, libuv replaces a pipe of its own in each child."""
+        status, _, _ = play("""
+import os
+redlock.Client().close()
+os.closerange(0, 3)
+for _ in range(2):
+    if os.fork() != 0:
+        os._exit(os.wait()[1] != 0)
+with redlock.Client() as client, client.lock("daemon", wait=20):
+    pass
+""")
+        self.assertEqual(status, 0)
 
     def test_a_thread_that_waits_goes_on_waiting(self):
         ends = []

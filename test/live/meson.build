@@ -38,7 +38,8 @@ needs = {
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 
-foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'commands_vs_sim',
+foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
+    'commands_vs_sim',
     'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers', 'early_votes',
     'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
     'idle_connections', 'inspect',

@@ -1,5 +1,6 @@
 /* test_warnings.c - how warnings reach a C program: in the trace, in reports and in completions. */
 #include <poll.h>
+#include <pthread.h>
 #include <redlock/completions.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -179,5 +180,29 @@ RIG_TEST(nothing_is_written_behind_a_struct_without_warnings, rig_evicting)
 	run(REDLOCK_LOCK, &over, offsetof(struct redlock_completion, warnings));
 	run(REDLOCK_UNLOCK, &over, offsetof(struct redlock_completion, warnings));
 	ck_assert_ptr_eq(over.warnings, heard);
+	finish();
+}
+
+static void *take_other_warnings(void *over)
+{
+	run(REDLOCK_LOCK, over, sizeof(struct redlock_completion));
+	return NULL;
+}
+
+RIG_TEST(warnings_stay_valid_while_another_thread_takes_results, rig_evicting)
+{
+	struct redlock_completion ours, theirs;
+	pthread_t thread;
+
+	run(REDLOCK_LOCK, &ours, sizeof ours);
+	(void)snprintf(heard, sizeof heard, "%s", ours.warnings);
+	redlock_mutex_free(mutex);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+	client = opened();
+	mutex = mutex_of(client);
+	ck_assert_int_eq(pthread_create(&thread, NULL, take_other_warnings, &theirs), 0);
+	ck_assert_int_eq(pthread_join(thread, NULL), 0);
+	ck_assert_ptr_nonnull(theirs.warnings);
+	ck_assert_str_eq(ours.warnings, heard);
 	finish();
 }

@@ -1,7 +1,7 @@
 # One part of lib/ each, without I/O.
-foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'escape', 'history',
-    'identity', 'idna', 'inbox', 'inbox_slots', 'lists', 'mismatch_rules', 'node_slots', 'nodes_read',
-    'options', 'server_text', 'settings', 'two_lists', 'url']
+foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'escape', 'fork_gate',
+    'history', 'identity', 'idna', 'inbox', 'inbox_slots', 'lists', 'mismatch_rules', 'node_slots',
+    'nodes_read', 'options', 'server_text', 'settings', 'two_lists', 'url']
   test('unit ' + part,
     executable('test_unit_' + part, 'test_' + part + '.c',
       include_directories: include_directories('../support'),

@@ -35,3 +35,13 @@ foreach theme : ['credentials', 'failures', 'features', 'files', 'host_names',
     env: ['LD_BIND_NOW=1'], # As in ..
     timeout: 300)
 endforeach
+
+test('tls fork',
+  executable('test_tls_fork', 'test_fork.c',
+    dependencies: [tls_rig_dep, redlock_deps, openssl_dep],
+    include_directories: redlock_lib_inc,
+    link_whole: redlock_lib.get_static_lib(),
+    link_args: ['-Wl,--wrap=rlk_fork_gate_enter', '-Wl,--wrap=rlk_fork_gate_leave'],
+    override_options: unoptimized),
+  suite: ['live', 'tls'],
+  timeout: 300)
