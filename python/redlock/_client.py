@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import itertools
 import os
 from dataclasses import dataclass, field
 from typing import Any, Callable, Generic, Optional, Sequence, Tuple, Type, TypeVar, Union
@@ -12,6 +13,7 @@ from . import _library as lib
 from ._callbacks import Callbacks
 from ._errors import Cancelled, Error, NoQuorum
 from ._hints import OF_CLIENT, OF_LOCK, refuse_more_urls, with_hints
+from ._lineage import Lineage
 from ._lock import BaseLock, Unsent
 from ._mutex import OpenClient
 from ._nodes import Nodes, Setup, open_first, urls_of
@@ -107,8 +109,8 @@ class BaseClient(Unsent, Generic[Kind]):
     trio_token.run_sync_soon(event.set) in Trio.
 
     A client that is no longer referenced closes itself once it holds no locks. In a forked child,
-    the client opens new connections with the settings that the parent read. The child does not
-    inherit the parent's locks.
+    the client opens new connections on first use, with the parent's options and the current list of
+    servers. The child does not inherit the parent's locks.
     """
 
     _lock_type: Type[Kind]
@@ -182,6 +184,8 @@ class BaseClient(Unsent, Generic[Kind]):
         options.guard = 2 if option_flag("durable", durable) else 0 if guarded else 1
         check_callbacks(credentials=credentials, on_quorum=on_quorum, trace=trace)
         self._callbacks = Callbacks(trace, credentials, on_quorum)
+        self._lineage = Lineage()
+        self._changes, self._last_change = itertools.count(1), 0
         self._setup, opened = open_first(Setup(given, options), self._callbacks)
         self._opened: Optional[OpenClient] = opened
         log_warnings(opened.warning)  # Not again in each forked child.
@@ -195,8 +199,16 @@ class BaseClient(Unsent, Generic[Kind]):
             return opened
         with opened.guard:  # One thread does it for all.
             if self._opened is opened:
+                current = self._setup.updated(self._lineage.latest())
+                if current is not self._setup:
+                    self._use(current)
                 self._opened = self._setup.open(self._callbacks)
         return self._open_client()
+
+    def _use(self, setup: Setup) -> None:
+        """Pass these servers to future children, and to those that have not connected yet."""
+        self._setup = setup
+        self._lineage.publish(setup.pack_nodes())
 
     @with_hints(OF_LOCK)
     def lock(
@@ -291,10 +303,7 @@ class BaseClient(Unsent, Generic[Kind]):
         urls, limit = urls_of("nodes", nodes), wait_ms(timeout, "timeout")
         self._open_client()  # A forked child starts from the servers of its parent.
         texts = (ctypes.c_char_p * len(urls))(*urls)
-        # A forked child uses the new servers, too. That is so even if the wait ends first, since
-        # the client still changes in the background.
-        before = self._setup
-        self._setup = after = before.with_nodes(urls)
+        after, change, refused = self._setup.with_nodes(urls), next(self._changes), False
         try:
             end = await self._ask(lib.set_nodes_start, texts, len(urls), limit)
             if end.status == _errors.ETIMEDOUT:
@@ -302,9 +311,14 @@ class BaseClient(Unsent, Generic[Kind]):
             if end.status != 0:
                 raise lib.error(end.status, end.text)
         except Error as trouble:
-            if self._setup is after and not isinstance(trouble, NoQuorum):
-                self._setup = before
+            refused = not isinstance(trouble, NoQuorum)
             raise
+        finally:
+            # Forked children use the new servers, too. That is so even if the wait ends first,
+            # since the client still changes in the background.
+            if not refused and change > self._last_change:
+                self._last_change = change
+                self._use(after)
 
     async def _peek(self, resource: Name) -> Optional[Holder]:
         name, text = to_bytes("resource", resource), resource if isinstance(resource, str) else None
@@ -316,7 +330,8 @@ class BaseClient(Unsent, Generic[Kind]):
         found = operation.holder
         if found is None:
             return None
-        owner = ctypes.string_at(ctypes.addressof(found) + lib.Holder.owner.offset, found.owner_len)
+        length = min(found.owner_len, lib.Holder.owner.size - 1)  # A longer token is truncated.
+        owner = ctypes.string_at(ctypes.addressof(found) + lib.Holder.owner.offset, length)
         return Holder(None if found.remaining_ms < 0 else found.remaining_ms / 1000, owner)
 
     def metrics(self, label: Optional[str] = None) -> str:

@@ -6,7 +6,7 @@ import contextlib
 import ctypes
 import os
 import stat
-from typing import Iterable, List, Mapping, NamedTuple, Sequence, Tuple, Union
+from typing import Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from . import _errors
 from . import _library as lib
@@ -74,6 +74,13 @@ def _merged(options: lib.Options, defaults: lib.Options = _DEFAULTS) -> lib.Opti
     return merged
 
 
+def _regular_file(path: bytes) -> bytes:
+    """The absolute path of a file that can be read more than once, or else b""."""
+    with contextlib.suppress(OSError):
+        return os.path.abspath(path) if os.path.isfile(path) else b""
+    return b""
+
+
 class _Settings:
     """A copy of the settings of this machine."""
 
@@ -85,8 +92,10 @@ class _Settings:
             self.urls: List[bytes] = settings.urls[: settings.url_count]
             self.options = _merged(settings.options.contents)
             self.file = settings.file
+            is_from_file = settings.nodes_from == self.file
         finally:
             lib.settings_free(read)
+        self.source = _regular_file(self.file) if is_from_file else b""
 
     def is_pipe(self) -> bool:
         """A pipe can be read only once."""
@@ -97,10 +106,11 @@ class _Settings:
 
 class Setup(NamedTuple):
     """All that is needed to open a client. A forked child opens its own from the Setup of its
-    parent, since the settings may have changed, or may be unreadable there."""
+    parent, since the settings may be unreadable there. Only the servers are brought up to date."""
 
     urls: List[bytes]
     options: lib.Options
+    source: bytes = b""  # The settings file, if the URLs came from one that can be read again.
 
     def open(self, callbacks: Callbacks) -> OpenClient:
         if any(url.lower().startswith((b"rediss://", b"valkeys://")) for url in self.urls):
@@ -109,9 +119,10 @@ class Setup(NamedTuple):
 
     def with_nodes(self, urls: List[bytes]) -> Setup:
         """What set_nodes() makes of it. No URLs: those of this machine."""
-        if urls:
-            return Setup(urls, self.options)
-        settings, options = _Settings(), _merged(self.options)
+        return Setup(urls, self.options) if urls else self._with_nodes_of(_Settings())
+
+    def _with_nodes_of(self, settings: _Settings) -> Setup:
+        options = _merged(self.options)
         # Like the library, take over a credentials file for each server, unless the present files
         # are the program's own.
         old = set((options.credentials_file or b"").splitlines())
@@ -119,7 +130,31 @@ class Setup(NamedTuple):
         one_each = len(new) > 1 or b"\n" in (options.credentials_file or b"")
         if new and one_each and (not old or old.intersection(new)):
             options.credentials_file = settings.options.credentials_file
-        return Setup(settings.urls, options)
+        return Setup(settings.urls, options, settings.source)
+
+    def pack_nodes(self) -> bytes:
+        """Everything that with_nodes() can change, for updated() in another process."""
+        return b"\0".join([self.source, self.options.credentials_file or b"", *self.urls])
+
+    def updated(self, packed: Optional[bytes]) -> Setup:
+        """For a child that is about to connect. The servers may have been replaced since the fork,
+        by set_nodes() in an ancestor, which has `packed` them, or in the settings file."""
+        if packed is None:
+            return self._reread()
+        source, credentials_file, *urls = packed.split(b"\0")
+        options = _merged(self.options)
+        options.credentials_file = credentials_file or None
+        return Setup(urls, options, source)._reread()
+
+    def _reread(self) -> Setup:
+        # With another environment or working directory, the library would read a different file.
+        named = os.environb.get(b"REDLOCK_CONFIG", self.source)
+        if self.source and _regular_file(named) == self.source:
+            with contextlib.suppress(Error):
+                settings = _Settings()
+                if settings.source == self.source and settings.urls != self.urls:
+                    return self._with_nodes_of(settings)
+        return self
 
 
 def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
@@ -127,7 +162,7 @@ def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
     if given.urls:
         return given, given.open(callbacks)
     settings = _Settings()
-    setup = Setup(settings.urls, _merged(given.options, settings.options))
+    setup = Setup(settings.urls, _merged(given.options, settings.options), settings.source)
     if given.options.ttl_ms == _DEFAULTS.ttl_ms:  # As in the library, also for the file's TTL.
         setup.options.ttl_ms = min(setup.options.ttl_ms, setup.options.max_ttl_ms) or 1
     if settings.is_pipe():
