@@ -200,6 +200,19 @@ func (e *engine) endSockets() {
 
 // ---- TLS ----
 
+func (e *engine) XtlsRenew(why, size int32) int32 {
+	const unchanged, reloaded, failed = 0, 1, 2 // enum rlk_tls_renewal
+	changed, err := e.tls.load()
+	switch {
+	case err != nil:
+		e.put(err.Error(), why, size)
+		return failed
+	case changed:
+		return reloaded
+	}
+	return unchanged
+}
+
 func (e *engine) XtlsStart(number, name int32) {
 	e.sockets[number].secure(e.tls.config(e.options.TLS, e.text(name)))
 }
@@ -212,8 +225,13 @@ func (e *engine) XtlsWaits(number int32) int32 {
 }
 
 func (e *engine) XtlsOpen(ca, cert, key, fileMax, why, size int32) int32 {
-	e.tls = tlsFiles{ca: e.text(ca), cert: e.text(cert), key: e.text(key), max: int64(fileMax)}
-	if err := e.tls.read(e.options.TLS); err != nil {
+	e.tls = tlsFiles{
+		ca:   pemFile{option: "TLSCAFile", path: e.text(ca)},
+		cert: pemFile{option: "TLSCertFile", path: e.text(cert)},
+		key:  pemFile{option: "TLSKeyFile", path: e.text(key)},
+		max:  int64(fileMax),
+	}
+	if _, err := e.tls.load(); err != nil {
 		e.put(err.Error(), why, size)
 		return 0
 	}

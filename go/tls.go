@@ -6,84 +6,66 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 )
 
 // tlsFiles are those that the options name, or the settings of the machine.
 type tlsFiles struct {
-	ca, cert, key string
+	ca, cert, key pemFile
 	max           int64 // Bytes in each.
-	last          *tls.Config
+	parsed        bool  // The present texts have been parsed, perhaps without success.
+	authorities   *x509.CertPool
+	own           []tls.Certificate
 }
 
-// content returns the bytes of one file, up to the limit.
-func (files *tlsFiles) content(path string) ([]byte, error) {
-	file, err := openAtOnce(path)
-	if err != nil {
-		return nil, err
+// load parses the files if they are new or have changed, and reports whether it did. An error names the file, and leaves
+// the previous certificates in use.
+func (files *tlsFiles) load() (bool, error) {
+	for _, file := range []*pemFile{&files.ca, &files.cert, &files.key} {
+		changed, err := file.refresh(files.max)
+		if err != nil {
+			return false, err
+		}
+		files.parsed = files.parsed && !changed
 	}
-	defer file.Close()
-	about, err := file.Stat()
-	if err != nil {
-		return nil, err
+	if files.parsed {
+		return false, nil
 	}
-	if files.last != nil && !about.Mode().IsRegular() { // The engine renews leases by now, and must not wait for the writer of a pipe.
-		return nil, fmt.Errorf("%s: not a regular file", path)
-	}
-	var text []byte
-	if about.Size() <= files.max {
-		text, err = io.ReadAll(io.LimitReader(file, files.max+1)) // Pipes and devices have no size.
-	}
-	switch {
-	case about.Size() > files.max || int64(len(text)) > files.max:
-		return nil, fmt.Errorf("%s: larger than %d MiB", path, files.max>>20)
-	case err == nil && len(text) == 0 && about.Mode()&os.ModeNamedPipe != 0:
-		return nil, fmt.Errorf("%s: a pipe without a writer", path)
-	}
-	return text, err
+	files.parsed = true
+	return true, files.parse()
 }
 
-// read returns an error that names the file.
-func (files *tlsFiles) read(given *tls.Config) error {
+func (files *tlsFiles) parse() error {
+	var authorities *x509.CertPool
+	if files.ca.path != "" {
+		authorities = x509.NewCertPool()
+		if !authorities.AppendCertsFromPEM(files.ca.text) {
+			return fmt.Errorf("TLSCAFile: %s: no PEM certificate in it", files.ca.path)
+		}
+	}
+	if files.cert.path != "" {
+		pair, err := tls.X509KeyPair(files.cert.text, files.key.text)
+		if err != nil {
+			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert.path, files.key.path, wordsOf(err))
+		}
+		files.own = []tls.Certificate{pair}
+	}
+	files.authorities = authorities
+	return nil
+}
+
+// config is for a connection to a server of that name.
+func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 	config := given.Clone()
 	if config == nil {
 		config = &tls.Config{}
 	}
-	if files.ca != "" {
-		text, err := files.content(files.ca)
-		if err != nil {
-			return fmt.Errorf("TLSCAFile: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return fmt.Errorf("TLSCAFile: %s: no PEM certificate in it", files.ca)
-		}
+	if files.authorities != nil {
+		config.RootCAs = files.authorities
 	}
-	if files.cert != "" {
-		cert, err := files.content(files.cert)
-		if err != nil {
-			return fmt.Errorf("TLSCertFile: %w", err)
-		}
-		key, err := files.content(files.key)
-		if err != nil {
-			return fmt.Errorf("TLSKeyFile: %w", err)
-		}
-		pair, err := tls.X509KeyPair(cert, key)
-		if err != nil {
-			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert, files.key, wordsOf(err))
-		}
-		config.Certificates = []tls.Certificate{pair}
+	if files.own != nil {
+		config.Certificates = files.own
 	}
-	files.last = config
-	return nil
-}
-
-// config is for a connection to a server of that name. Files may have been renewed; while they are being written, the last ones
-// that could be used still count.
-func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
-	_ = files.read(given)
-	config := files.last.Clone()
 	if config.ServerName == "" {
 		host, _, _ := strings.Cut(name, "%") // The zone of an address.
 		config.ServerName = strings.TrimSuffix(host, ".")

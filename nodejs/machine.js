@@ -13,6 +13,7 @@ const { Sockets } = require('./sockets.js');
 const { checkEntry, checkStack } = require('./stack.js');
 const wasm = require('./wasm.js'); // In Base64. The build generates this file, so that bundlers need not know of another one.
 
+const RENEWAL = { unchanged: 0, reloaded: 1, failed: 2 }; // enum rlk_tls_renewal
 // JavaScript was busy for so long that Node.js has not read the answers of the servers, or has not sent them the commands.
 const LATE_MS = 5, STALL_MS = 50;
 // The timeout of an answer is then postponed by at most `ms`, and at most `times` times in a row: by LOGIN until the client has logged in to a
@@ -127,6 +128,14 @@ class Machine {
         } catch (error) {
           this.put(error.message, why, size);
           return 0;
+        }
+      },
+      tlsRenew: (why, size) => {
+        try {
+          return sockets.tls.renew() ? RENEWAL.reloaded : RENEWAL.unchanged;
+        } catch (error) {
+          this.put(error.message, why, size);
+          return RENEWAL.failed;
         }
       },
       tlsStart: (fd, name) => sockets.startTls(fd, text(name)),

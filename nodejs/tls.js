@@ -1,10 +1,10 @@
 'use strict';
 // TLS by Node.js: certificates and keys from the options, and in what words a connection fails.
 
-const { crypto: { X509Certificate, createPrivateKey }, fs, net, tls } = require('./builtins.js');
-const { now } = require('./clock.js');
+const { crypto: { X509Certificate, createPrivateKey }, net, tls } = require('./builtins.js');
 const { wordsOf } = require('./errors.js');
 const { DENIED, isDenied, shownPath } = require('./paths.js');
+const { PemFile } = require('./pem_file.js');
 
 const OPTIONS = { ca: 'tlsCaFile', cert: 'tlsCertFile', key: 'tlsKeyFile' };
 // tls.connect() ignores these when it is given a socket, as it is here.
@@ -14,8 +14,6 @@ const OF_SOCKETS = [
 ];
 // A wrong type of these would show only when the client connects.
 const TYPES = { servername: 'string', checkServerIdentity: 'function', minDHSize: 'number' };
-const CHUNK = 65536;
-const PIPE_MS = 5000, PIPE_PAUSE_MS = 5; // How long the writer of a pipe may take.
 // By what OpenSSL calls them.
 const FAULTS = [
   [/certificate.required|handshake.failure/i, 'the server asks for a client certificate: see tlsCertFile'],
@@ -40,39 +38,11 @@ const isCertificate = (text) => {
   }
 };
 
-/** As fs.readSync(). A pipe that has a writer, but no data yet, is waited for until @end. */
-function readSome(fd, buffer, end) {
-  for (;;) {
-    try {
-      return fs.readSync(fd, buffer);
-    } catch (error) {
-      if (error.code !== 'EAGAIN') throw error;
-      if (now() > end) throw new Error(`the writer of the pipe did not finish within ${PIPE_MS / 1000} s`);
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_PAUSE_MS);
-    }
-  }
-}
-
-/** Throws if the file has more than @max bytes. A pipe without a writer is empty. */
-function readFile(file, max) {
-  const fd = fs.openSync(file, fs.constants.O_RDONLY | (fs.constants.O_NONBLOCK ?? 0));
-  try {
-    const chunks = [], buffer = Buffer.alloc(CHUNK), end = now() + PIPE_MS;
-    for (let sum = 0, size; (size = readSome(fd, buffer, end)) > 0;) {
-      sum += size;
-      if (sum > max) throw new Error(`larger than ${max / 2 ** 20} MiB`);
-      chunks.push(Buffer.from(buffer.subarray(0, size)));
-    }
-    return Buffer.concat(chunks);
-  } finally {
-    fs.closeSync(fd);
-  }
-}
-
 class Tls {
   #given;
   #files = {};
-  #fileMax;
+  #contents = {}; // A PemFile for each of the files.
+  #isParsed = false;
   #last; // Options for connections, with what was read from the files.
 
   /** @param given the option `tls`. */
@@ -86,8 +56,22 @@ class Tls {
       if (name in this.#given && typeof this.#given[name] !== type) throw new Error(`option tls.${name}: expected a ${type}`);
     }
     this.#files = Object.fromEntries(Object.entries(files).filter(([, file]) => file !== ''));
-    this.#fileMax = fileMax;
-    this.#load();
+    this.#forEachFile((name, file) => { this.#contents[name] = new PemFile(file, fileMax); });
+    this.#parse();
+  }
+
+  /**
+   * Reloads the files if they have changed, and returns whether it did. If it throws, the previous
+   * certificates remain in use. The same contents are parsed only once, because a system's bundle
+   * blocks the event loop for tens of milliseconds.
+   */
+  renew() {
+    this.#forEachFile((name) => {
+      if (this.#contents[name].refresh()) this.#isParsed = false;
+    });
+    if (this.#isParsed) return false;
+    this.#parse();
+    return true;
   }
 
   /** Which options have no effect although the client uses TLS; undefined if there are none. */
@@ -101,18 +85,27 @@ class Tls {
     return ignored.join('; ') || undefined;
   }
 
-  #load() {
-    const options = { ...this.#given };
+  /** Adds the option and the path to what @action throws. */
+  #forEachFile(action) {
     for (const [name, file] of Object.entries(this.#files)) {
       try {
-        // A pipe can be read only once.
-        options[name] = this.#last && !fs.statSync(file).isFile() ? this.#last[name] : readFile(file, this.#fileMax);
-        const wrong = name === 'key' ? isKey(options.key, options.passphrase) : isCertificate(options[name]);
-        if (wrong) throw new Error(wrong);
+        action(name, file);
       } catch (error) {
         throw new Error(`${OPTIONS[name]}: ${shownPath(file)}: ${isDenied(error) ? DENIED : wordsOf(error)}`);
       }
     }
+  }
+
+  #parse() {
+    this.#isParsed = true;
+    const options = { ...this.#given };
+    // An authority in the file need not be a root. Node.js ignores this before 20.18 and 22.9.
+    if (this.#files.ca) options.allowPartialTrustChain ??= true;
+    this.#forEachFile((name) => {
+      options[name] = this.#contents[name].bytes;
+      const wrong = name === 'key' ? isKey(options.key, options.passphrase) : isCertificate(options[name]);
+      if (wrong) throw new Error(wrong);
+    });
     if (this.#files.key && options.cert && !new X509Certificate(options.cert).checkPrivateKey(createPrivateKey(options))) {
       throw new Error(`tlsKeyFile: ${shownPath(this.#files.key)}: not the key of the certificate`);
     }
@@ -123,13 +116,8 @@ class Tls {
     }
   }
 
-  /** From now on, all goes through TLS. Files may have been renewed. */
+  /** From now on, all goes through TLS. */
   connect(socket, host) {
-    try {
-      this.#load();
-    } catch {
-      // They are being written at this moment: go on with what there was.
-    }
     const { servername } = this.#given;
     const name = (servername || host).replace(/%.*|\.$/, '');
     // The certificate must be for `host`. SNI has no addresses, and an empty servername turns it off.
@@ -140,6 +128,9 @@ class Tls {
 /** Why a connection with TLS has failed. */
 function faultOf(error) {
   const text = `${error.reason ?? ''} ${error.code ?? ''}`;
+  if (error.code === 'UNABLE_TO_GET_ISSUER_CERT') {
+    return 'the intermediate CA is known, but its root certificate is missing: add it to tlsCaFile or tls.ca';
+  }
   if (/SELF_SIGNED|UNABLE_TO/.test(error.code)) return `${error.message}: see tlsCaFile`;
   return FAULTS.find(([pattern]) => pattern.test(text))?.[1] ?? error.reason ?? wordsOf(error);
 }

@@ -63,6 +63,8 @@ HOST(resolve) void host_resolve(const char *name, int id);
 HOST(tlsOpen)
 int host_tls_open(const char *ca_file, const char *cert_file, const char *key_file, size_t file_max,
 		  char *why, size_t size);
+/* Before each tlsStart(): see rlk_tls_renew() in redis/tls.h, also for the result. */
+HOST(tlsRenew) int host_tls_renew(char *why, size_t size);
 /* From now on, all bytes of this socket go through TLS with the server of this name. */
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
 /* Is the handshake under way? */

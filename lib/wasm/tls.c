@@ -14,11 +14,10 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 		       : REDLOCK_EINVAL;
 }
 
-/* The program reads files again that have changed, at each tlsStart(). */
 enum rlk_tls_renewal rlk_tls_renew(struct rlk_tls *tls, char *why, size_t size)
 {
-	(void)tls, (void)why, (void)size;
-	return RLK_TLS_UNCHANGED;
+	(void)tls;
+	return (enum rlk_tls_renewal)host_tls_renew(why, size);
 }
 
 void rlk_tls_close(struct rlk_tls *tls)

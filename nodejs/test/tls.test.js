@@ -78,6 +78,12 @@ describe('certificates in memory', together, () => {
     }
   });
 
+  it('need the root of an intermediate authority, as they do for tls.connect()', async (t) => {
+    const { urls } = await start(t, 'issued');
+    const options = { tls: { ca: textOf('issuer.crt') } };
+    await refused(t, urls('localhost'), options, /its root certificate is missing/);
+  });
+
   it('say who the client is', async (t) => {
     const all = (await start(t, 'server', 'yes')).urls('localhost');
     const [ca, cert, key] = ['ca.crt', 'client.crt', 'client.key'].map(textOf);
@@ -97,6 +103,19 @@ describe('certificates in memory', together, () => {
         () => clientOf(t, urls('localhost'), { tls: options }), { code: 'EINVAL', message });
     }
   });
+});
+
+it('all connections share one context while the files are unchanged', async (t) => {
+  const { urls } = await start(t, 'server');
+  const { said, complained } = await javascript(`
+    const tls = require('node:tls'), create = tls.createSecureContext;
+    tls.createSecureContext = (options) => console.log('parsed') ?? create(options);
+    const client = new Redlock(words.slice(1), { tlsCaFile: words[0] });
+    process.chdir('/dev');
+    await client.acquire('parsed once');
+    await client.close();`, [path.relative('.', tlsCaFile), ...urls('localhost')]).end();
+  assert.equal(said, 'parsed');
+  assert.doesNotMatch(complained, /TLS/);
 });
 
 for (const worker of [false, true]) {

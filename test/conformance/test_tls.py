@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import subprocess
 import threading
 
 import pytest
@@ -16,6 +17,10 @@ from test_errors import spelled
 
 FILE_MAX = 16 << 20
 UNUSED = "no (node|server) has a rediss:// URL, so the TLS settings are ignored"
+NOT_RELOADED = "the TLS files cannot be reloaded"
+# Without these capabilities, the permissions of files also apply to root.
+UNPRIVILEGED = [] if os.getuid() else [
+    "setpriv", "--inh-caps=-all", "--bounding-set=-dac_override,-dac_read_search"]
 NO_LIBRARY = os.environ.get("REDLOCK_HAS_TLS") == "" and "the library was built without TLS"
 pytestmark = [
     pytest.mark.skip_in(c=NO_LIBRARY, python=NO_LIBRARY),
@@ -52,6 +57,16 @@ def padded(name, source, size):
     return os.path.abspath(name)
 
 
+def nodejs_needs_root():
+    version = subprocess.check_output(["node", "--version"], text=True)
+    number = tuple(map(int, re.findall(r"\d+", version)[:2]))
+    return number < (20, 18) or (21, 0) <= number < (22, 9)
+
+
+def traced(client, words):
+    return sum(words in event.text for event in client.events("trace"))
+
+
 def test_a_server_is_trusted_by_its_authority(program, server, ca):
     for start in "rediss://localhost", "rediss://127.0.0.1", "valkeys://localhost":
         assert_works(program.open([f"{start}:{server.port}"], tls_ca_file=ca, **PERSISTENT))
@@ -70,12 +85,34 @@ def test_a_server_of_an_unknown_authority_is_not_trusted(secure, server, certs):
     assert server.ask("DBSIZE") == 1  # What lets it vote.
 
 
+def test_an_intermediate_authority_is_trusted_without_its_root(
+        secure, server, new_servers, certs, family):
+    issued, = new_servers(1, cert=certs / "issued.crt")
+    client = secure(issued, tls_ca_file=f"{certs}/issuer.crt")
+    if family == "nodejs" and nodejs_needs_root():
+        refusal(client, "root certificate is missing")
+    else:
+        assert_works(client)
+    refusal(secure(server, tls_ca_file=f"{certs}/issuer.crt"), "TLS.*certificate")
+
+
+def test_files_may_have_byte_order_marks_and_crlf(secure, new_servers, certs):
+    def joined(*names):
+        text = "".join(f"\ufeff{(certs / name).read_text()}\n" for name in names)
+        return write("+".join(names), text.replace("\n", "\r\n"))
+
+    server, = new_servers(1, "tls-auth-clients yes", cert=certs / "server.crt")
+    own = {"tls_cert_file": joined("client.crt"), "tls_key_file": joined("client.key")}
+    for authorities in joined("ca.crt"), joined("stranger.crt", "ca.crt"):
+        assert_works(secure(server, tls_ca_file=authorities, **own))
+
+
 def test_a_wrong_certificate_is_not_trusted(secure, new_servers, certs):
     for name, pattern in {
         "expired": "expired",
         "future": "not yet valid|not valid yet",
         "self": "self.signed|unknown authority",
-        "strange": "unknown CA|unknown authority|verify the first certificate|chain",
+        "strange": "unknown CA|unknown authority|verify the first certificate|chain|local issuer",
         "other": r"redis\.example",
         "forged": "certificate",
     }.items():
@@ -139,6 +176,41 @@ def test_a_renewed_file_of_authorities_is_read_again(secure, new_servers, certs)
     refusal(client, "TLS")
     write("ca", (certs / "stranger.crt").read_bytes())
     assert_works(client)
+
+
+def test_an_unreadable_file_causes_one_warning_and_is_tried_again(start, server, certs, family):
+    os.chmod(write("next", (certs / "ca.crt").read_bytes()), 0)
+    if subprocess.run(["env", *UNPRIVILEGED, "test", "!", "-r", "next"]).returncode != 0:
+        pytest.skip("root cannot give up its access to all files here")
+    program = start(wrapper=UNPRIVILEGED)
+    path = write("ca", (certs / "stranger.crt").read_bytes())
+    client = program.open([server.url], tls_ca_file=path, trace=True, **PERSISTENT)
+    refusal(client, "TLS")
+    os.replace("next", path)
+    until(lambda: traced(client, "; the previous ones are still used") > 1)
+    os.chmod(path, 0o600)
+    assert_works(client)
+    # An unchanged file is not parsed again, so a program may drop its privileges.
+    os.chmod(path, 0)
+    log_in_again(client, server)
+    assert until(lambda: traced(client, "they were reloaded")) == 1
+    assert traced(client, NOT_RELOADED) == 1
+    line, = until(lambda: program.warnings(NOT_RELOADED))
+    assert re.search(f"(?i){spelled('tls_ca_file', family)}: .*permission denied", line)
+
+
+@reads_once
+def test_a_pipe_does_not_prevent_the_renewal_of_another_file(program, secure, server, certs):
+    reader, writer = os.pipe()
+    with open(writer, "wb") as pipe:
+        pipe.write((certs / "client.key").read_bytes())
+    with open(reader, "rb"):
+        client = secure(server, tls_ca_file=write("ca", (certs / "stranger.crt").read_bytes()),
+                        tls_cert_file=f"{certs}/client.crt",
+                        tls_key_file=f"/proc/{os.getpid()}/fd/{reader}")
+    write("ca", (certs / "ca.crt").read_bytes())
+    assert_works(client)
+    assert not program.warnings(NOT_RELOADED)
 
 
 def test_the_last_authorities_count_while_their_file_is_unusable(secure, server, certs):
