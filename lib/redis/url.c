@@ -111,6 +111,17 @@ static const char *parse_userinfo(struct rlk_url *url, struct span in)
 	return NULL;
 }
 
+/* As in redis://user%3Apassword%40host or redis://host,password=secret. No host has such a name,
+ * and it would be shown in messages and sent to the name servers. */
+static bool may_have_password(const char *host)
+{
+	/* Only an IPv6 address has colons, and only its scope may follow it. */
+	char after_address = host[strspn(host, "0123456789abcdefABCDEF:.")];
+
+	return strpbrk(host, "@=") != NULL ||
+	       (strchr(host, ':') != NULL && after_address != '\0' && after_address != '%');
+}
+
 static const char *parse_host(struct rlk_url *url, struct span *in)
 {
 	struct span host = *in;
@@ -139,6 +150,9 @@ static const char *parse_host(struct rlk_url *url, struct span *in)
 	}
 	if (!decode(host, url->host, sizeof url->host)) {
 		return "host: too long, or a bad %-escape";
+	}
+	if (may_have_password(url->host)) {
+		return "host: contains '@', ':' or '='; write a password as :PASSWORD@HOST";
 	}
 	if (!rlk_idna(url->host, ascii, sizeof ascii)) {
 		return "host: too long, or not UTF-8";
@@ -320,6 +334,44 @@ static const char *parse(struct rlk_url *url, const char *text)
 	return url->kind == RLK_URL_UNIX ? parse_unix(url, text) : parse_tcp(url, text);
 }
 
+/* What may be a password in "/user:password@/path" or "/password@/path", which have one slash too
+ * many, or in a second URL that follows the path. */
+static struct span find_misplaced_userinfo(const char *path)
+{
+	const char *first = path + strspn(path, "/"), *end = first + strcspn(first, "/");
+	const char *colon = strchr(first, ':'), *at = strrchr(first, '@');
+	bool has_drive = colon == first + 1 && (colon[1] == '/' || colon[1] == '\\');
+
+	if (colon != NULL && at != NULL && colon < at && !has_drive &&
+	    (colon < end || colon[1] == '/' || first + strcspn(first, ",;| ") < colon)) {
+		return (struct span){colon + 1, (size_t)(at - colon - 1)};
+	}
+	if (at != NULL && end[-1] == '@') {
+		return (struct span){first, (size_t)(at - first)};
+	}
+	return colon == first ? (struct span){first + 1, strlen(first + 1)}
+			      : (struct span){path, 0};
+}
+
+/* Any path may name a socket, so one that looks like a mistyped URL is used all the same. Only its
+ * address, which reports and metrics show, lacks the part that may be a password. */
+static void show_path(char *address, size_t size, const char *path)
+{
+	static const char parameter[] = "password=";
+	struct span secret = find_misplaced_userinfo(path);
+	size_t i;
+
+	snprintf(address, size, "%.*s%s%s", (int)(secret.from - path), path,
+		 secret.len > 0 ? "***" : "", secret.from + secret.len);
+	for (i = 0; address[i] != '\0'; i++) {
+		if (strncasecmp(address + i, parameter, strlen(parameter)) == 0) {
+			i += strlen(parameter);
+			snprintf(address + i, size - i, "***");
+			return;
+		}
+	}
+}
+
 const char *rlk_url_parse(struct rlk_url *url, const char *text)
 {
 	const char *bad;
@@ -331,7 +383,7 @@ const char *rlk_url_parse(struct rlk_url *url, const char *text)
 		return bad;
 	}
 	if (url->kind == RLK_URL_UNIX) {
-		snprintf(url->address, sizeof url->address, "%s", url->path);
+		show_path(url->address, sizeof url->address, url->path);
 	} else {
 		snprintf(url->address, sizeof url->address,
 			 strchr(url->host, ':') == NULL ? "%s:%u" : "[%s]:%u", url->host,

@@ -50,6 +50,16 @@ static bool is_harmless(const char *path)
 	       (*path == '/' && path[1 + strspn(path + 1, DIGITS)] == '\0');
 }
 
+/* Is the word at @host perhaps a password, or the end of one? It is in "password%40host", in
+ * "password:host:port" and in "host?password=pass@word". */
+static bool may_be_password(const char *url, const char *host, size_t length)
+{
+	const char *rest = host + length;
+	const char *value = strchr(url + strcspn(url, "?&;,"), '=');
+	return (value != NULL && value < host) || strstr(rest, "%40") != NULL ||
+	       (*rest == ':' && strchr(rest + 1, ':') != NULL);
+}
+
 bool rlk_hide_password(char *shown, size_t size, const char *url)
 {
 	size_t scheme = strspn(url, LETTERS);
@@ -59,6 +69,9 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 	size_t length = address_length(host);
 	if (scheme == 0 && memchr(host, ':', length) == NULL) {
 		length = 0; /* A single word may be anything. */
+	}
+	if (may_be_password(url, host, length)) {
+		length = 0;
 	}
 	bool whole = length > 0 && is_harmless(host + length);
 	snprintf(shown, size, "%.*s%s%.*s%s", (int)scheme, url, at != NULL ? "***@" : "",

@@ -44,6 +44,16 @@ def test_a_wrong_password_is_not_revealed(program, new_servers):
     assert SECRET not in caught.value.shown + everything(program)
 
 
+def test_a_password_in_the_path_of_a_socket_is_not_revealed(program, place):
+    urls = [f"unix:///:{SECRET}@{place}/a", f"unix://{place}/b&password={SECRET}"]
+    client = program.open(urls, trace=True, on_quorum=True)
+    with fails("ENOQUORUM") as caught:
+        client.acquire("job", wait=0)
+    assert "***" in caught.value.text
+    for text in caught.value.shown, client.shown(), client.metrics(), everything(program):
+        assert SECRET not in text
+
+
 @pytest.mark.parametrize("servers", [
     [URL + "/db"],
     [URL + f"/0?password={SECRET}"],

@@ -50,7 +50,8 @@ static void check_fields(const struct rlk_url *url)
 	if (url->kind == RLK_URL_UNIX) {
 		REQUIRE(url->path[0] == '/' && url->path[1] != '\0');
 		REQUIRE(url->host[0] == '\0');
-		REQUIRE(strcmp(url->address, url->path) == 0);
+		REQUIRE(strcmp(url->address, url->path) == 0 ||
+			strstr(url->address, "***") != NULL);
 		return;
 	}
 	REQUIRE(url->kind == RLK_URL_TCP || url->kind == RLK_URL_TLS);

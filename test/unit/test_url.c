@@ -1,9 +1,11 @@
 /* test_url.c - what a node's URL may be, and that a bad one is refused without being quoted. */
 #include "redis/url.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "suite.h"
+#include "text/node_list.h"
 
 static const struct {
 	const char *text, *address, *user, *password;
@@ -27,6 +29,11 @@ static const struct {
 	{"unix:///run/redis.sock", "/run/redis.sock", "", "", RLK_URL_UNIX, 0},
 	{"unix:///run/a@b", "/run/a@b", "", "", RLK_URL_UNIX, 0},
 	{"unix://:pw@/run/a@b", "/run/a@b", "", "pw", RLK_URL_UNIX, 0},
+	{"unix:///run/a:b@c/r:1", "/run/a:b@c/r:1", "", "", RLK_URL_UNIX, 0},
+	{"unix:///run/a@/r", "/run/a@/r", "", "", RLK_URL_UNIX, 0},
+	{"unix:///a@b:1", "/a@b:1", "", "", RLK_URL_UNIX, 0},
+	{"unix:///C:/a@b/r", "/C:/a@b/r", "", "", RLK_URL_UNIX, 0},
+	{"redis://[::ffff:127.0.0.1]", "[::ffff:127.0.0.1]:6379", "", "", RLK_URL_TCP, 0},
 	{"unix:///a%20b?db=2", "/a b", "", "", RLK_URL_UNIX, 2},
 	{"unix://u:pw@/run/r", "/run/r", "u", "pw", RLK_URL_UNIX, 0},
 };
@@ -213,3 +220,83 @@ TEST(secrets_can_be_wiped)
 }
 
 SUITE("url", NULL, NULL)
+
+/* Neither the address of an accepted URL nor the quotation of a refused one has "SEC" or "RET". */
+static void expect_hidden(const char *text)
+{
+	char quoted[RLK_SHOWN_MAX];
+	struct rlk_url url;
+	const char *shown = rlk_url_parse(&url, text) == NULL ? url.address : quoted;
+
+	rlk_hide_password(quoted, sizeof quoted, text);
+	if (strstr(shown, "SEC") != NULL || strstr(shown, "RET") != NULL) {
+		ck_abort_msg("%s is shown as %s", text, shown);
+	}
+}
+
+TEST(a_misplaced_password_is_not_shown)
+{
+	static const char *const texts[] = {
+		"unix:////u:SECRET@/run/r",
+		"unix:///:SEC/RET@run/r",
+		"unix:///:SEC@RET@/run/r",
+		"unix:///:SECRET/run/r",
+		"unix:///%3ASECRET%40/run/r",
+		"unix://:SEC@/RET@/run/r",
+		"unix:///run/r&password=SEC@RET",
+		"unix:///run/r,Password=SECRET",
+		"unix:///run/r?password=SEC@RET",
+		"unix:///run/r,redis://:SECRET@h",
+		"unix:///run/r, u:SECRET@h",
+		"redis://u%3ASECRET%40h",
+		"redis://u%3ASECRET",
+		"redis://SECRET%40h",
+		"redis://SECRET:h:6379",
+		"redis://[u:SECRET]",
+		"rediss://h,password=SECRET",
+		"valkey://h;auth=SECRET",
+		"redis://h?password=SEC@RET",
+		"h:6379,password=SEC@RET:1",
+	};
+
+	for (size_t i = 0; i < COUNT(texts); i++) {
+		expect_hidden(texts[i]);
+	}
+}
+
+/* Deletes or replaces the character at @at, or inserts one before it. */
+static void mistype(const char *right, int at)
+{
+	static const char keys[] = ":/@?#%&=;,.|\\[] 2x";
+	char text[64];
+
+	for (size_t key = 0; key < sizeof keys; key++) {
+		for (int skip = 0; skip <= 1; skip++) {
+			(void)snprintf(text, sizeof text, "%.*s%.1s%s", at, right, keys + key,
+				       right + at + skip);
+			expect_hidden(text);
+		}
+	}
+}
+
+TEST(no_single_typo_reveals_a_password)
+{
+	static const char *const texts[] = {"redis://:SECRET@h", "rediss://u:SECRET@h:1/2",
+					    "valkey://:SECRET@[::1]:1", "unix://:SECRET@/run/r",
+					    "unix://u:SECRET@/run/r?db=1"};
+
+	for (size_t i = 0; i < COUNT(texts); i++) {
+		for (int at = 0; texts[i][at] != '\0'; at++) {
+			mistype(texts[i], at);
+		}
+	}
+}
+
+TEST(a_path_that_may_contain_a_password_is_still_used)
+{
+	struct rlk_url url;
+
+	ck_assert_ptr_null(rlk_url_parse(&url, "unix:///u:pw@/run/r"));
+	ck_assert_str_eq(url.path, "/u:pw@/run/r");
+	ck_assert_str_eq(url.address, "/u:***@/run/r");
+}
