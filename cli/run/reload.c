@@ -11,6 +11,7 @@
  * "new", and the first step takes as long as new servers do not vote. */
 #include "run.h"
 
+#include "../../lib/text/restart_advice.h"
 #include "../args/args.h"
 #include "../common/explain.h"
 
@@ -117,7 +118,8 @@ static void report_if_late(struct reload *reload)
 	out_alarm(name_of(reload),
 		  "the nodes in %s are not in use yet: too few of them can vote, or the lease has "
 		  "to be renewed first. Run 'redlock status' on this machine, and do not continue "
-		  "with the change until this command uses them",
+		  "with the change until this command uses them. The change also needs a quorum of "
+		  "the old list: " RLK_RESTART_ADVICE,
 		  reload->path);
 }
 

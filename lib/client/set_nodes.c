@@ -11,6 +11,8 @@
 #include "../config/settings.h"
 #include "../core/change.h"
 #include "../redis/connect.h"
+#include "../text/digest.h"
+#include "../text/restart_advice.h"
 #include "../text/status.h"
 #include "client.h"
 #include "credentials_files.h"
@@ -21,8 +23,12 @@
 #include "report.h"
 #include "tls_options.h"
 
+/* A change that has waited this long for the old nodes causes a warning. */
+#define WARN_AFTER_US 3000000
+
 struct call {
 	struct rlk_change change;
+	uint64_t warn_us;
 	redlock_quorum_cb cb;
 	void *data;
 };
@@ -52,7 +58,8 @@ static int make_plan(const struct redlock_client *client, const struct rlk_parse
 	case RLK_PLAN_UNSAFE:
 		return rlk_error(error, REDLOCK_EINVAL,
 				 "these nodes share no majority with the current ones, so two "
-				 "clients could hold one lock: give both lists first, 'old | new'");
+				 "clients could hold one lock: give both lists first, "
+				 "'old | new'; " RLK_RESTART_ADVICE);
 	default:
 		return 0;
 	}
@@ -94,9 +101,46 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int 
 	rlk_free(client, call);
 }
 
+/* Does @change need the votes of current nodes that are unreachable or, like a master that has
+ * become a replica, barred from voting? */
+static bool needs_lost_nodes(const struct rlk_cluster *cluster, const struct rlk_change *change)
+{
+	uint64_t now_us = rlk_now(cluster);
+	uint32_t lost = 0;
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		enum rlk_answer_kind kind =
+			rlk_node_refusal(&cluster->nodes[i], RLK_OP_ACQUIRE, now_us);
+
+		lost |= (uint32_t)(kind == RLK_UNREACHABLE || kind == RLK_BARRED) << i;
+	}
+	return !rlk_lists_agree(&change->lists, ~(lost & rlk_lists_nodes(&cluster->given)));
+}
+
+/* A call without a timeout would otherwise wait forever in silence. */
+static void warn_if_stuck(struct redlock_client *client, struct call *call)
+{
+	static const char line[] = "the change of nodes cannot finish, because too few of the old "
+				   "nodes can vote: " RLK_RESTART_ADVICE;
+	uint64_t now_us = rlk_now(&client->cluster);
+
+	if (call->warn_us == 0 || !needs_lost_nodes(&client->cluster, &call->change)) {
+		call->warn_us = now_us + WARN_AFTER_US;
+	} else if (now_us >= call->warn_us) {
+		rlk_warn_once(&client->links, rlk_digest(line, strlen(line)), line, strlen(line));
+	}
+}
+
 bool rlk_set_nodes_check(struct redlock_client *client)
 {
-	return rlk_changes_look(&client->cluster, rlk_client_refusal(client));
+	bool ended = rlk_changes_look(&client->cluster, rlk_client_refusal(client));
+
+	if (client->cluster.changes != NULL) {
+		warn_if_stuck(client,
+			      RLK_CONTAINER_OF(client->cluster.changes, struct call, change));
+	}
+	return ended;
 }
 
 /* Name each node that cannot vote, and what to do about that. */
@@ -106,9 +150,10 @@ static void say_too_few(struct redlock_client *client, const struct rlk_change *
 	struct redlock_report report;
 
 	/* With this status, the text has the next steps. */
-	rlk_error(
-		error, REDLOCK_ENOQUORUM,
-		"too few of these nodes can vote yet, so the client keeps using the previous ones");
+	rlk_error(error, REDLOCK_ENOQUORUM,
+		  "too few of these nodes can vote yet, so the client keeps using the previous "
+		  "ones%s",
+		  needs_lost_nodes(&client->cluster, change) ? " (" RLK_RESTART_ADVICE ")" : "");
 	rlk_report_set(client, rlk_lists_nodes(&change->lists), &report);
 	rlk_explain_nodes(error, &report);
 	if (error != NULL) {

@@ -54,6 +54,7 @@ def test_a_pending_change_is_reported_and_the_next_is_refused_until_it_completes
     refusal = f"job: goes on with the nodes that it has: {path}: these nodes share no majority"
     pending = f"job: the nodes in {path} are not in use yet"
     until(lambda: refusal in tool.err and pending in tool.err)
+    until(lambda: tool.err.count("are gone for good, restart this process") == 2)
     new.ask("ACL", "SETUSER", "app", ">secret-new")
     until(lambda: f"job: goes on with 1 node: {path} has changed" in tool.err)
     assert "goes on with 2 nodes" in tool.err and "secret" not in tool.err

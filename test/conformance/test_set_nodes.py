@@ -9,6 +9,7 @@ from program import fails
 from servers import count, renewed
 
 OPTIONS = {"node_timeout": 5000, "reconnect_max": 100}
+RESTART = "restart this process"
 
 
 def lists(old, new):
@@ -80,12 +81,34 @@ def test_a_change_that_times_out_says_why_and_goes_on(program, pair):
     lock = client.acquire("job", ttl=60000)
     until(lambda: f"{second.address}: unreachable" in why_not(client, lists([first], [second])))
     lock.extend()
+    assert RESTART not in why_not(client, lists([first], [second]))
     client.acquire("meanwhile").release()
     assert second.address not in client.metrics()
     second.start()
     until(lambda: second.address in client.metrics())
     client.acquire("later")
     assert count(pair, "later") == 2 and lock.held
+
+
+def test_a_client_whose_servers_are_gone_says_that_it_must_be_restarted(program, new_servers):
+    dead, demoted, new = new_servers(3)
+    dead.end()
+    demoted.ask("REPLICAOF", "127.0.0.1", dead.port)
+    clients = {old: program.open([old.url], **OPTIONS) for old in (dead, demoted)}
+    for old, client in clients.items():
+        with fails("EINVAL") as caught:
+            client.set_nodes([new.url])
+        assert RESTART in caught.value.text
+        until(lambda: RESTART in why_not(client, lists([old], [new])))
+        client.start("set_nodes", servers=lists([old], [new]))  # It has no timeout.
+
+    def both_have_warned():
+        for client in clients.values():  # Python logs a warning when an operation completes.
+            with fails("ENOQUORUM"):
+                client.acquire("job", wait=250)
+        return len(program.warnings(RESTART)) == 2
+
+    until(both_have_warned)
 
 
 def test_a_change_ends_with_the_next_one_or_with_the_client(program, pair):
