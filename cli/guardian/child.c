@@ -154,11 +154,16 @@ static void set_environment(const struct command *command, const struct order *o
 
 /* ---- Starting COMMAND ------------------------------------------------------------------------ */
 
-/* Die with the guardian, where the system can do that. */
-static void die_with_parent(pid_t guardian)
+/* Do not run on without the guardian, where the system can prevent that. If COMMAND died with it,
+ * the tool could not tell COMMAND's children from daemons. So COMMAND is only suspended, and then
+ * killed by the tool or by the lifeline. */
+static void halt_with_parent(const struct command *command, pid_t guardian)
 {
+	bool attached = lifeline_attach(&command->lifeline);
 #ifdef __linux__
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	prctl(PR_SET_PDEATHSIG, attached ? SIGSTOP : SIGKILL);
+#else
+	(void)attached;
 #endif
 	if (getppid() != guardian) {
 		_exit(CHILD_FAILED);
@@ -170,7 +175,7 @@ static _Noreturn void become(const struct command *command, const struct order *
 {
 	char word;
 	setpgid(0, 0);
-	die_with_parent(guardian);
+	halt_with_parent(command, guardian);
 	set_environment(command, order);
 	if (read(go_fd, &word, 1) != 1) {
 		_exit(CHILD_FAILED);

@@ -14,12 +14,18 @@
 #include <sys/prctl.h>
 #endif
 
-int control_fork_guardian(struct control *control, const struct command *command)
+/* A shell that executes redlock in its own place leaves its background jobs to it. */
+static bool has_children(void)
+{
+	siginfo_t info;
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
+static int fork_guardian(struct control *control, const struct command *command)
 {
 	int ends[2];
 	sigset_t all;
 	sigset_t before;
-	*control = (struct control){.socket = -1, .lock_name = command->lock_name};
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
 		return errno;
 	}
@@ -30,7 +36,7 @@ int control_fork_guardian(struct control *control, const struct command *command
 	control->guardian = fork();
 	if (control->guardian == 0) {
 		close(ends[0]);
-		guardian_run(command, ends[1]);
+		guardian_run(command, &control->job, ends[1]);
 	}
 	int error = control->guardian < 0 ? errno : 0;
 	sigprocmask(SIG_SETMASK, &before, NULL);
@@ -49,20 +55,49 @@ int control_fork_guardian(struct control *control, const struct command *command
 	return 0;
 }
 
+int control_fork_guardian(struct control *control, struct command *command)
+{
+	bool has_strangers = has_children();
+	*control = (struct control){.socket = -1, .lock_name = command->lock_name};
+	int error = job_init(&control->job);
+	if (error == 0) {
+		error = lifeline_open(&command->lifeline);
+	}
+	if (error == 0) {
+		error = fork_guardian(control, command);
+	}
+	control->job.has_strangers = has_strangers;
+	return error;
+}
+
+static void reap_guardian(struct control *control)
+{
+	while (control->guardian > 0 && waitpid(control->guardian, NULL, 0) < 0 && errno == EINTR) {
+	}
+	control->guardian = 0;
+}
+
 /* The guardian was killed: do its work. Blocks for a short time at most; there
  * is nothing more important to do. */
 static void take_over(struct control *control)
 {
-	uint64_t until_ms = clock_ms() + REMAINS_MS;
-	if (control->group == 0) {
+	struct job *job = &control->job;
+	if (job->group == 0) {
 		return;
 	}
-	while (kill(-control->group, SIGKILL) == 0 && clock_ms() < until_ms) {
-		while (waitpid(-control->group, NULL, WNOHANG) > 0) {
+	/* The guardian's socket closes before its children become ours. */
+	reap_guardian(control);
+	job->beyond_group = true;
+	while (!job_is_gone(job)) {
+		if (job_is_overdue(job)) {
+			control->goes_on = orphans_report_survivors(control->lock_name, job);
+			return;
 		}
-		clock_sleep_ms(LINGER_MS);
+		job_kill(job);
+		clock_sleep_ms(SCAN_MS);
+		while (waitpid(-1, NULL, WNOHANG) > 0) {
+		}
 	}
-	control->goes_on = orphans_report_unkillable(control->lock_name, control->group);
 }
 
 static void end(struct control *control, const struct news *news)
@@ -94,7 +129,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 			return;
 		}
 		if (news.kind == NEWS_STARTED) {
-			control->group = news.value;
+			control->job.group = news.value;
 		}
 		if (news.kind == NEWS_GONE || news.kind == NEWS_REFUSED) {
 			control->goes_on = news.goes_on;
@@ -152,12 +187,7 @@ void control_unwatch(struct control *control)
 
 void control_dismiss(struct control *control)
 {
-	if (control->guardian == 0) {
-		return;
-	}
 	close(control->socket);
 	control_wake(control);
-	while (waitpid(control->guardian, NULL, 0) < 0 && errno == EINTR) {
-	}
-	control->guardian = 0;
+	reap_guardian(control);
 }

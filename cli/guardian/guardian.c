@@ -1,10 +1,10 @@
 /* guardian.c - the process between the tool and COMMAND.
  *
- *     tool ----socket---- guardian ----fork---- COMMAND and its process group
+ *     tool ----socket---- guardian ----fork---- COMMAND and its descendants: the job
  *
  * A command must never run without the lock. The tool alone cannot see to that:
  * it may be killed, stopped or starved. The guardian handles three cases:
- *   1. The socket ends, so the tool is dead: KILL the group.
+ *   1. The socket ends, so the tool is dead: KILL the job.
  *   2. The guardian knows when the lease ends and keeps the time itself: TERM at
  *      term_at, KILL at kill_at, unless the tool has reported a renewal before. So the
  *      command ends in time even if the tool is stopped or swapped out.
@@ -12,12 +12,10 @@
  *      leave the group, then TERM and, after the grace, KILL. Only then the tool learns
  *      of the end, and releases the lock.
  * The guardian blocks all signals, is in a group of its own, and outlives the
- * tool only to clean up. If the guardian is killed, COMMAND dies with it
- * (PR_SET_PDEATHSIG, Linux) and the tool kills the group.
+ * tool only to clean up. If the guardian is killed, COMMAND is suspended
+ * (PR_SET_PDEATHSIG, Linux) and the tool kills the job.
  *
- * Process ids are safe to signal: COMMAND is our child, so its id stays taken
- * until we reap it, and the group's until its last member is gone. What leaves
- * the group (setsid, a daemon) is not followed. */
+ * Unless COMMAND exits by itself, the job extends beyond its process group: see members.c. */
 #include "guardian.h"
 
 #include "../tool.h"
@@ -44,13 +42,11 @@ struct guardian {
 	int socket;
 	sigset_t waiting; /* Signal mask while waiting: SIGCHLD gets through. */
 	struct child child;
-	pid_t group; /* 0 until COMMAND is started. */
+	struct job job;
 	uint64_t term_at_ms;
 	uint64_t kill_at_ms;
-	bool ending; /* TERM was sent: later renewals change nothing. */
-	bool killed;
-	uint64_t killed_at_ms;
-	bool survived; /* A process survived KILL, and that was reported. */
+	bool ending;  /* TERM was sent: later renewals change nothing. */
+	bool goes_on; /* The wait for a process that survived KILL was given up. */
 	bool for_lease;
 	bool leader_gone;
 	int leader_status;
@@ -62,46 +58,54 @@ struct guardian {
 	struct terminal terminal;
 };
 
-/* ---- The process group of COMMAND ------------------------------------------------------------ */
+/* ---- Stopping the job ------------------------------------------------------------------------ */
 
-static void signal_group(const struct guardian *guardian, int signum)
+/* Call this before any signal that may terminate COMMAND. */
+static void widen_job(struct guardian *guardian)
 {
-	if (guardian->group > 0) {
-		kill(-guardian->group, signum);
+	if (!guardian->leader_gone) {
+		guardian->job.beyond_group = true;
 	}
 }
 
-static bool group_gone(const struct guardian *guardian)
+static void kill_job(struct guardian *guardian)
 {
-	return kill(-guardian->group, 0) != 0 && errno == ESRCH;
-}
-
-static void kill_group(struct guardian *guardian)
-{
-	if (guardian->group == 0) {
+	bool first = !guardian->job.killed;
+	if (guardian->job.group == 0) {
 		return;
 	}
-	signal_group(guardian, SIGKILL);
+	widen_job(guardian);
+	job_kill(&guardian->job);
 	guardian->ending = true;
-	if (!guardian->killed) {
-		guardian->killed = true;
-		guardian->killed_at_ms = clock_ms();
-		guardian->survived =
-			orphans_report_unkillable(guardian->command->lock_name, guardian->group);
+	if (first) {
+		/* Report them at once, since two holders may soon be at work. */
+		orphans_report_survivors(guardian->command->lock_name, &guardian->job);
 	}
 }
 
-/* TERM, and KILL after the grace or when the lease ends, whatever is first. */
-static void end_group(struct guardian *guardian, uint64_t now_ms)
+/* KILL follows after the grace or when the lease ends, whichever is first. */
+static void begin_grace(struct guardian *guardian, uint64_t now_ms)
 {
 	uint64_t grace_ends_ms = now_ms + guardian->command->grace_ms;
 	if (guardian->kill_at_ms > grace_ends_ms) {
 		guardian->kill_at_ms = grace_ends_ms;
 	}
 	guardian->ending = true;
-	signal_group(guardian, SIGTERM);
-	/* A stopped process cannot end itself. */
-	signal_group(guardian, SIGCONT);
+	job_continue(&guardian->job);
+}
+
+static void end_for_lease(struct guardian *guardian, uint64_t now_ms)
+{
+	guardian->for_lease = true;
+	widen_job(guardian);
+	job_signal(&guardian->job, SIGTERM);
+	begin_grace(guardian, now_ms);
+}
+
+static void end_leftovers(struct guardian *guardian, uint64_t now_ms)
+{
+	job_term_rest(&guardian->job);
+	begin_grace(guardian, now_ms);
 }
 
 /* ---- Orders and reports ---------------------------------------------------------------------- */
@@ -111,16 +115,16 @@ static void tell(const struct guardian *guardian, enum news_kind kind, int value
 	struct news news = {.kind = kind,
 			    .value = value,
 			    .for_lease = guardian->for_lease,
-			    .by_signal = guardian->by_signal};
-	/* The surviving process may have ended since. */
-	news.goes_on = guardian->survived && orphans_find_unkillable(guardian->group);
+			    .by_signal = guardian->by_signal,
+			    .goes_on = guardian->goes_on,
+			    .no_status = !guardian->leader_gone};
 	/* A tool that is gone shows as the end of the socket. */
 	send(guardian->socket, &news, sizeof news, MSG_NOSIGNAL);
 }
 
 static void start(struct guardian *guardian, const struct order *order)
 {
-	if (guardian->group != 0) {
+	if (guardian->job.group != 0) {
 		return;
 	}
 	guardian->term_at_ms = order->term_at_ms;
@@ -130,7 +134,7 @@ static void start(struct guardian *guardian, const struct order *order)
 		tell(guardian, NEWS_REFUSED, error);
 		return;
 	}
-	guardian->group = guardian->child.pid;
+	guardian->job.group = guardian->child.pid;
 	tell(guardian, NEWS_STARTED, guardian->child.pid);
 	child_go(&guardian->child);
 }
@@ -140,19 +144,38 @@ static bool has_exited(const struct guardian *guardian)
 {
 	siginfo_t info = {0};
 	return guardian->leader_gone ||
-	       (waitid(P_PID, (id_t)guardian->group, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+	       (waitid(P_PID, (id_t)guardian->job.group, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
 		info.si_pid != 0);
+}
+
+static void ask_to_exit(struct guardian *guardian, int signum)
+{
+	guardian->end_asked = true;
+	guardian->by_signal = guardian->by_signal || !has_exited(guardian);
+	widen_job(guardian);
+	if (signum == SIGHUP || signum == SIGQUIT) {
+		/* A server may take these as a request, for example to reload, that is not meant
+		 * for its workers. Those are stopped if COMMAND exits. */
+		members_scan(&guardian->job);
+		job_signal_group(&guardian->job, signum);
+		return;
+	}
+	job_signal(&guardian->job, signum);
+	job_continue(&guardian->job);
+	if (!has_exited(guardian) && process_is_forbidden(guardian->job.group)) {
+		/* The signal did not reach COMMAND, so waiting for its exit could take forever. */
+		begin_grace(guardian, clock_ms());
+	}
 }
 
 static void pass_on(struct guardian *guardian, int signum)
 {
-	if (signum == SIGTSTP) {
-		guardian->stop_asked = true;
-	} else if (signum != SIGUSR1 && signum != SIGUSR2) {
-		guardian->end_asked = true;
-		guardian->by_signal = guardian->by_signal || !has_exited(guardian);
+	if (signum == SIGTSTP || signum == SIGUSR1 || signum == SIGUSR2) {
+		guardian->stop_asked = guardian->stop_asked || signum == SIGTSTP;
+		job_signal_group(&guardian->job, signum);
+	} else if (guardian->job.group > 0) {
+		ask_to_exit(guardian, signum);
 	}
-	signal_group(guardian, signum);
 }
 
 static void obey(struct guardian *guardian, const struct order *order)
@@ -172,11 +195,11 @@ static void obey(struct guardian *guardian, const struct order *order)
 		break;
 	case ORDER_RESUME:
 		guardian->stop_asked = false;
-		signal_group(guardian, SIGCONT);
+		job_signal_group(&guardian->job, SIGCONT);
 		break;
 	case ORDER_KILL:
 		guardian->for_lease = guardian->for_lease || !guardian->leader_gone;
-		kill_group(guardian);
+		kill_job(guardian);
 		break;
 	}
 }
@@ -211,11 +234,11 @@ static void hear_refusal(struct guardian *guardian)
 static void watch_stop(struct guardian *guardian)
 {
 	siginfo_t info = {0};
-	if (waitid(P_PID, (id_t)guardian->group, &info, WSTOPPED | WNOHANG) != 0 ||
+	if (waitid(P_PID, (id_t)guardian->job.group, &info, WSTOPPED | WNOHANG) != 0 ||
 	    info.si_pid == 0 || guardian->stop_asked) {
 		return;
 	}
-	if (!terminal_lend(&guardian->terminal, guardian->group, info.si_status)) {
+	if (!terminal_lend(&guardian->terminal, guardian->job.group, info.si_status)) {
 		tell(guardian, NEWS_STOPPED, info.si_status);
 	}
 }
@@ -228,23 +251,24 @@ static void reap(struct guardian *guardian)
 		watch_stop(guardian);
 	}
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		if (pid == guardian->group) {
+		if (pid == guardian->job.group && !guardian->leader_gone) {
 			guardian->leader_gone = true;
 			guardian->leader_status = status;
 			guardian->leader_gone_at_ms = clock_ms();
+			guardian->job.beyond_group |= WIFSIGNALED(status);
 		}
 	}
 }
 
-/* COMMAND has ended, and its group has not. The lease is still renewed meanwhile. */
+/* COMMAND has ended, and the job has not. The lease is still renewed meanwhile. */
 static void watch_leftovers(struct guardian *guardian, uint64_t now_ms)
 {
 	if (guardian->end_asked || !WIFEXITED(guardian->leader_status)) {
-		end_group(guardian, now_ms);
+		end_leftovers(guardian, now_ms);
 	} else if (now_ms >= guardian->leader_gone_at_ms + DETACH_MS ||
 		   now_ms >= guardian->term_at_ms) {
-		orphans_report(guardian->command->lock_name, guardian->group);
-		end_group(guardian, now_ms);
+		orphans_report(guardian->command->lock_name, guardian->job.group);
+		end_leftovers(guardian, now_ms);
 	}
 }
 
@@ -252,44 +276,58 @@ static void watch_clock(struct guardian *guardian)
 {
 	uint64_t now_ms = clock_ms();
 	if (now_ms >= guardian->kill_at_ms) {
-		guardian->for_lease = guardian->for_lease || !guardian->leader_gone;
-		kill_group(guardian);
+		guardian->for_lease |= !guardian->leader_gone && !guardian->ending;
+		kill_job(guardian);
 	} else if (guardian->ending) {
 		return;
 	} else if (guardian->leader_gone) {
 		watch_leftovers(guardian, now_ms);
 	} else if (now_ms >= guardian->term_at_ms) {
-		guardian->for_lease = true;
-		end_group(guardian, now_ms);
+		end_for_lease(guardian, now_ms);
 		tell(guardian, NEWS_ENDING, 0);
 	}
 }
 
-static bool all_gone(const struct guardian *guardian)
+/* True when the job is gone, or there is no use in waiting for it any longer. */
+static bool finish(struct guardian *guardian)
 {
-	if (!guardian->leader_gone) {
+	if (guardian->leader_gone && job_is_gone(&guardian->job)) {
+		return true;
+	}
+	if (!job_is_overdue(&guardian->job)) {
 		return false;
 	}
-	return group_gone(guardian) ||
-	       (guardian->killed && clock_ms() >= guardian->killed_at_ms + REMAINS_MS);
+	bool survivors = orphans_report_survivors(guardian->command->lock_name, &guardian->job);
+	reap(guardian);
+	guardian->goes_on = survivors || !guardian->leader_gone;
+	return true;
 }
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
+static int longest_pause_ms(const struct guardian *guardian)
+{
+	if (!guardian->job.killed && !guardian->leader_gone) {
+		return LOOK_MS;
+	}
+	return guardian->job.beyond_group ? SCAN_MS : LINGER_MS;
+}
+
 static int pause_ms(const struct guardian *guardian)
 {
+	int look_ms = longest_pause_ms(guardian);
 	uint64_t now_ms = clock_ms();
 	uint64_t next_ms = guardian->ending ? guardian->kill_at_ms : guardian->term_at_ms;
-	if (guardian->group == 0) {
+	if (guardian->job.group == 0) {
 		return -1;
 	}
-	if (guardian->killed || guardian->leader_gone) {
-		return LINGER_MS;
+	if (guardian->job.killed) {
+		return look_ms;
 	}
 	if (next_ms <= now_ms) {
 		return 0;
 	}
-	return next_ms - now_ms < LOOK_MS ? (int)(next_ms - now_ms) : LOOK_MS;
+	return next_ms - now_ms < (uint64_t)look_ms ? (int)(next_ms - now_ms) : look_ms;
 }
 
 /* Wait for the tool, for COMMAND or for the time. False when the tool is gone. */
@@ -313,21 +351,20 @@ static bool wait_for_any(struct guardian *guardian)
 static void watch_command(struct guardian *guardian)
 {
 	while (wait_for_any(guardian)) {
-		if (guardian->group == 0) {
+		if (guardian->job.group == 0) {
 			continue;
 		}
 		reap(guardian);
-		if (all_gone(guardian)) {
+		if (finish(guardian)) {
 			return;
 		}
 		watch_clock(guardian);
 	}
 	/* The tool is dead. */
-	kill_group(guardian);
-	while (guardian->group > 0 && !all_gone(guardian)) {
-		kill_group(guardian);
+	while (guardian->job.group > 0 && !finish(guardian)) {
+		kill_job(guardian);
+		clock_sleep_ms(SCAN_MS);
 		reap(guardian);
-		clock_sleep_ms(LINGER_MS);
 	}
 }
 
@@ -344,30 +381,31 @@ static void prepare(struct guardian *guardian)
 	sigfillset(&guardian->waiting);
 	sigdelset(&guardian->waiting, SIGCHLD);
 #ifdef __linux__
-	/* Adopt the command's orphans, so that they are reaped in time. */
+	/* Adopt the command's orphans, so that they can be found, and are reaped in time. */
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	prctl(PR_SET_NAME, "redlock-guard");
+	prctl(PR_SET_NAME, GUARDIAN_NAME);
 #endif
 }
 
-void guardian_run(const struct command *command, int socket)
+void guardian_run(const struct command *command, const struct job *job, int socket)
 {
 	struct guardian guardian = {
 		.command = command,
 		.socket = socket,
+		.job = *job,
 		.child = {.go_fd = -1, .refusal_fd = -1, .tool_fd = socket},
 		.terminal = {.fd = command->terminal, .tool_group = command->tool_group},
 	};
 	prepare(&guardian);
 	watch_command(&guardian);
-	terminal_return(&guardian.terminal, guardian.group);
-	if (guardian.child.refusal_fd >= 0) {
+	terminal_return(&guardian.terminal, guardian.job.group);
+	if (guardian.child.refusal_fd >= 0 && guardian.leader_gone) {
 		/* The child's exit may have been seen before its errno was read. */
 		hear_refusal(&guardian);
 	}
 	if (guardian.refusal != 0) {
 		tell(&guardian, NEWS_REFUSED, guardian.refusal);
-	} else if (guardian.group > 0) {
+	} else if (guardian.job.group > 0) {
 		tell(&guardian, NEWS_GONE, guardian.leader_status);
 	}
 	_exit(0);

@@ -6,6 +6,8 @@
 #ifndef CLI_GUARDIAN_GUARDIAN_H
 #define CLI_GUARDIAN_GUARDIAN_H
 
+#include "job.h"
+
 #include <redlock/redlock.h>
 
 #include <signal.h>
@@ -17,9 +19,21 @@
 
 /* Pause between looks while waiting for processes that are not our children. */
 #define LINGER_MS 5
-/* A process with KILL pending runs no further instruction of its own. So wait no longer than this
- * for its parent to reap it. */
-#define REMAINS_MS 2000
+/* The same when each look is a scan of /proc. */
+#define SCAN_MS 50
+
+/* ---- If both the tool and the guardian die --------------------------------------------------- */
+
+struct lifeline {
+	int ends[2];
+};
+
+/* Call this before forking the guardian. The pipe stays open until exit. Returns 0 or an errno. */
+int lifeline_open(struct lifeline *lifeline);
+
+/* Attach the process group that the caller leads, and close the caller's copy of the pipe. Returns
+ * false if the system does not support that. */
+bool lifeline_attach(const struct lifeline *lifeline);
 
 /* ---- What the tool and the guardian exchange ------------------------------------------------- */
 
@@ -33,12 +47,13 @@ struct command {
 	pid_t tool;
 	pid_t tool_group; /* Process group of the tool. */
 	sigset_t signals; /* Signal mask that COMMAND gets. */
+	struct lifeline lifeline;
 };
 
 enum order_kind {
 	ORDER_START,  /* Start COMMAND: token, fence, times. */
 	ORDER_LEASE,  /* The lease was renewed, or is lost: times. */
-	ORDER_SIGNAL, /* Send a signal to the group. */
+	ORDER_SIGNAL, /* Forward a signal. */
 	ORDER_RESUME, /* The tool was continued: so is the group. */
 	ORDER_KILL    /* The lease is over. */
 };
@@ -59,7 +74,7 @@ enum news_kind {
 	NEWS_REFUSED, /* value: errno; it could not be run, and nothing is running. */
 	NEWS_ENDING,  /* TERM was sent, as the lease comes to its end. */
 	NEWS_STOPPED, /* COMMAND was stopped by the terminal. */
-	NEWS_GONE     /* value: wait status of COMMAND; nothing of its group is left. */
+	NEWS_GONE     /* value: wait status of COMMAND; the job is gone, unless goes_on. */
 };
 
 /* From the guardian to the tool; one packet each. */
@@ -68,7 +83,8 @@ struct news {
 	int value;
 	bool for_lease; /* GONE: COMMAND was stopped as the lease ran out. */
 	bool by_signal; /* GONE: COMMAND was still running when it was asked to exit. */
-	bool goes_on;	/* GONE: a process of the group could not be ended. */
+	bool goes_on;	/* GONE: a process of the job could not be stopped. */
+	bool no_status; /* GONE: COMMAND is such a process, so value is not its status. */
 };
 
 /* ---- The tool's end -------------------------------------------------------------------------- */
@@ -81,9 +97,9 @@ struct control {
 	int socket;
 	uv_poll_t poll;
 	bool polling;
-	pid_t group;  /* COMMAND's, once it was started. */
+	struct job job;
 	bool over;    /* GONE or REFUSED came, or the guardian died. */
-	bool goes_on; /* A process of the group could not be ended. */
+	bool goes_on; /* A process of the job could not be stopped. */
 	const char *lock_name;
 	control_cb cb;
 	void *data;
@@ -91,16 +107,16 @@ struct control {
 
 /* Fork the guardian. To be done before there is a loop, a thread or a socket to
  * a node. Returns 0 or an errno. */
-int control_fork_guardian(struct control *control, const struct command *command);
+int control_fork_guardian(struct control *control, struct command *command);
 
-/* Receive the guardian's reports on the loop. When the guardian dies before its time, COMMAND's
- * group is killed and @cb gets NULL. Returns 0 or a libuv error. */
+/* Receive the guardian's reports on the loop. When the guardian dies before its time, the job
+ * is killed and @cb gets NULL. Returns 0 or a libuv error. */
 int control_watch(struct control *control, uv_loop_t *loop, control_cb cb, void *data);
 
 void control_order(struct control *control, const struct order *order);
 void control_signal(struct control *control, int signum);
 
-/* The lease is over: KILL the group. */
+/* The lease is over: KILL the job. */
 void control_kill(struct control *control);
 /* Have the guardian check its clock, in case a signal has stopped the guardian. */
 void control_wake(const struct control *control);
@@ -114,7 +130,7 @@ void control_dismiss(struct control *control);
 /* ---- The guardian and its child -------------------------------------------------------------- */
 
 /* The life of the guardian, in a forked child with all signals blocked. */
-_Noreturn void guardian_run(const struct command *command, int socket);
+_Noreturn void guardian_run(const struct command *command, const struct job *job, int socket);
 
 struct child {
 	pid_t pid;	/* Also its process group. */
@@ -151,12 +167,8 @@ void terminal_return(const struct terminal *terminal, pid_t group);
  * and how to let them go on. Only for the guardian, whose children they are. */
 void orphans_report(const char *lock_name, pid_t group);
 
-/* Does the group have a process that this user may not end? A command that was started by sudo runs
- * as root, and only root can end it. */
-bool orphans_find_unkillable(pid_t group);
-
-/* If the group has a process that this user may not end, name it on standard error at once, since
- * two holders may now be at work, and return true. */
-bool orphans_report_unkillable(const char *lock_name, pid_t group);
+/* After KILL, name the processes of the job that cannot be stopped, each only once, and return true
+ * if there are any. For example, only root can stop a command that was started by sudo. */
+bool orphans_report_survivors(const char *lock_name, struct job *job);
 
 #endif

@@ -1,4 +1,4 @@
-/* orphans.c - finds and names the processes of COMMAND's group that outlive COMMAND, or its lease.
+/* orphans.c - names the processes that outlive COMMAND, or its lease.
  *
  * An application that a deploy script starts in the background ends with the script: nothing may go
  * on without the lock. Without a message, the user would look for the cause elsewhere. And a
@@ -9,43 +9,15 @@
 
 #include "../output/output.h"
 
-#include <ctype.h>
-#include <dirent.h>
-#include <errno.h>
 #include <pwd.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The name of a process without arguments, which may hold secrets. False if it has ended. */
-static bool process_name(pid_t pid, char *name, size_t size)
-{
-	char path[64];
-	char text[256];
-	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-	FILE *file = fopen(path, "re");
-	if (file == NULL) {
-		return false;
-	}
-	text[fread(text, 1, sizeof text - 1, file)] = '\0';
-	fclose(file);
-	/* "4711 (name) S ...": the name may have any bytes in it. */
-	const char *from = strchr(text, '(');
-	const char *to = strrchr(text, ')');
-	if (from == NULL || to == NULL || to[1] == '\0' || to[2] == 'Z' || to[2] == 'X') {
-		return false;
-	}
-	out_escape(name, size, from + 1, (size_t)(to - from - 1));
-	return true;
-}
-
-/* ---- Processes that COMMAND has left running ------------------------------------------------- */
-
 /* At most this many processes are named; the rest are counted. */
 #define NAMED_MAX 5
+
+/* ---- Processes that COMMAND has left running ------------------------------------------------- */
 
 void orphans_report(const char *lock_name, pid_t group)
 {
@@ -59,10 +31,12 @@ void orphans_report(const char *lock_name, pid_t group)
 	snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
 	FILE *file = fopen(path, "re");
 	while (file != NULL && fscanf(file, "%d", &pid) == 1) {
-		if (getpgid(pid) != group || !process_name(pid, name, sizeof name)) {
+		struct process process;
+		if (process_read(&process, pid) != 0 || process.group != group || process.exited) {
 			continue;
 		}
 		if (count++ < NAMED_MAX) {
+			out_escape_string(name, sizeof name, process.name);
 			used += (size_t)snprintf(list + used, sizeof list - used, "%s%s (%d)",
 						 used > 0 ? ", " : "", name, pid);
 		}
@@ -82,87 +56,100 @@ void orphans_report(const char *lock_name, pid_t group)
 	}
 }
 
-/* ---- Processes that this user may not end ---------------------------------------------------- */
-
-struct orphan {
-	pid_t pid;	  /* 0: the process exists, but is hidden. */
-	char user[33];	  /* "root", or "uid 1000". */
-	char program[64]; /* Its name without arguments, which may hold secrets. */
-};
-
-static bool forbidden(pid_t pid)
-{
-	return kill(pid, 0) != 0 && errno == EPERM;
-}
+/* ---- Processes that cannot be stopped -------------------------------------------------------- */
 
 /* From this machine's own file: the name service may ask a server that does not answer. */
-static void name_user(struct orphan *orphan, uid_t uid)
+static void name_user(char *user, size_t size, uid_t uid)
 {
 	FILE *file = fopen("/etc/passwd", "re");
 	const struct passwd *entry = NULL;
 	while (file != NULL && (entry = fgetpwent(file)) != NULL && entry->pw_uid != uid) {
 	}
 	if (entry != NULL) {
-		out_escape_string(orphan->user, sizeof orphan->user, entry->pw_name);
+		out_escape_string(user, size, entry->pw_name);
 	} else {
-		snprintf(orphan->user, sizeof orphan->user, "uid %u", (unsigned)uid);
+		snprintf(user, size, "uid %u", (unsigned)uid);
 	}
 	if (file != NULL) {
 		fclose(file);
 	}
 }
 
-static bool describe(struct orphan *orphan, pid_t pid)
+static void report_forbidden(const char *lock_name, pid_t pid, const char *program)
 {
 	char path[64];
+	char user[33] = "another user";
 	struct stat info;
-	*orphan = (struct orphan){.pid = pid};
 	snprintf(path, sizeof path, "/proc/%d", (int)pid);
-	if (!process_name(pid, orphan->program, sizeof orphan->program) || stat(path, &info) != 0) {
-		return false;
-	}
-	name_user(orphan, info.st_uid);
-	return true;
-}
-
-/* kill() of a group reports success if it reached one of its processes, so the others are looked
- * for one by one. */
-static bool find(struct orphan *orphan, pid_t group)
-{
-	DIR *dir = opendir("/proc");
-	const struct dirent *entry;
-	bool found = false;
-	while (!found && dir != NULL && (entry = readdir(dir)) != NULL) {
-		pid_t pid = isdigit((unsigned char)entry->d_name[0]) ? atoi(entry->d_name) : 0;
-		found = pid > 0 && getpgid(pid) == group && forbidden(pid) && describe(orphan, pid);
-	}
-	if (dir != NULL) {
-		closedir(dir);
-	}
-	if (!found && access("/proc/1", F_OK) != 0) {
-		/* Other users' processes are hidden, or there is no /proc. */
-		*orphan = (struct orphan){.user = "another user", .program = "?"};
-		found = forbidden(-group);
-	}
-	return found;
-}
-
-bool orphans_find_unkillable(pid_t group)
-{
-	struct orphan orphan;
-	return find(&orphan, group);
-}
-
-bool orphans_report_unkillable(const char *lock_name, pid_t group)
-{
-	struct orphan orphan;
-	if (!find(&orphan, group)) {
-		return false;
+	if (stat(path, &info) == 0) {
+		name_user(user, sizeof user, info.st_uid);
 	}
 	out_error(lock_name,
 		  "process %d (%s, run by %s) is still running without the lock, because this user "
 		  "is not permitted to stop it. Stop it as %s, and next time start redlock itself "
 		  "with sudo: 'sudo redlock run'",
-		  (int)orphan.pid, orphan.program, orphan.user, orphan.user);
-	return true;
+		  (int)pid, program, user, user);
+}
+
+static void report_survivor(const char *lock_name, const struct process *process)
+{
+	char program[64];
+	out_escape_string(program, sizeof program, process->name);
+	if (process_is_forbidden(process->pid)) {
+		report_forbidden(lock_name, process->pid, program);
+	} else {
+		out_error(lock_name,
+			  "process %d (%s) has not exited after KILL. Check whether it is blocked "
+			  "on a "
+			  "disk or a network file system",
+			  (int)process->pid, program);
+	}
+}
+
+/* A process that KILL has reached may still complete a write that it is blocked in. */
+static bool survives(const struct job *job, const struct descendant *one)
+{
+	return one->role == ROLE_MEMBER && !one->process.exited &&
+	       (process_is_forbidden(one->process.pid) ||
+		(job->beyond_group && job_is_overdue(job)));
+}
+
+static bool report_visible(const char *lock_name, struct job *job)
+{
+	struct record *record = job_record(job);
+	unsigned count = 0;
+	bool found = false;
+	for (size_t i = 0; i < record->count; i++) {
+		struct descendant *one = &record->list[i];
+		if (!survives(job, one)) {
+			continue;
+		}
+		if (!one->reported && count++ < NAMED_MAX) {
+			report_survivor(lock_name, &one->process);
+		}
+		one->reported = true;
+		found = true;
+	}
+	if (count > NAMED_MAX) {
+		out_error(lock_name, "%u more of the command's processes cannot be stopped",
+			  count - NAMED_MAX);
+	}
+	return found;
+}
+
+static bool report_hidden(const char *lock_name, struct job *job)
+{
+	bool found = !job->group_gone && process_is_forbidden(-job->group);
+	if (found && !job->hidden_reported) {
+		job->hidden_reported = true;
+		report_forbidden(lock_name, 0, "?");
+	}
+	return found;
+}
+
+bool orphans_report_survivors(const char *lock_name, struct job *job)
+{
+	/* There may be no /proc, or it may hide other users' processes. */
+	bool all_visible = members_scan(job) && access("/proc/1/stat", R_OK) == 0;
+	return report_visible(lock_name, job) || (!all_visible && report_hidden(lock_name, job));
 }

@@ -305,6 +305,7 @@ static void pass_on(struct run *run, int signum)
 	bool asks_to_exit = signum != SIGUSR1 && signum != SIGUSR2;
 	run->interrupted = run->interrupted || asks_to_exit;
 	if (run->started && !run->over) {
+		run->forwarded = asks_to_exit ? signum : run->forwarded;
 		control_signal(&run->control, signum);
 		return;
 	}
@@ -357,7 +358,7 @@ static void on_signal(int signum, void *data)
 
 static void on_gone(struct run *run, const struct news *news)
 {
-	run->finished = true;
+	run->finished = !news->no_status;
 	run->status = news->value;
 	run->stopped_for_lease = news->for_lease;
 	run->stopped_by_signal = news->by_signal;
@@ -597,6 +598,9 @@ static int exit_code(const struct run *run)
 	if (run->finished) {
 		return command_code(run->status);
 	}
+	if (run->control.goes_on) {
+		return CODE_SIGNAL + run->forwarded;
+	}
 	if (run->signum != 0) {
 		return CODE_SIGNAL + run->signum;
 	}
@@ -644,6 +648,9 @@ static void describe(const struct run *run, char *text, size_t size)
 				 : "lock lost, command stopped");
 	} else if (run->finished) {
 		snprintf(text, size, run_has_command(run) ? "command ended" : "hold ended");
+	} else if (run->control.goes_on) {
+		snprintf(text, size, "ended by signal %d, but the command is still running",
+			 run->forwarded);
 	} else if (run->signum != 0) {
 		snprintf(text, size, "ended by signal %d before the command was started",
 			 run->signum);
@@ -703,7 +710,8 @@ static const char *refusal_step(const struct run *run)
 static bool is_refused(const struct run *run)
 {
 	return run->outcome.status != 0 && run->refusal == 0 && !run->guardian_died &&
-	       !run->stopped_for_lease && !run->finished && run->signum == 0;
+	       !run->stopped_for_lease && !run->finished && run->signum == 0 &&
+	       !run->control.goes_on;
 }
 
 /* Called after the lock was released. */
@@ -752,7 +760,12 @@ static int under_lock(struct run *run)
 		run->slot = lock_or_permit_slot(&run->lease);
 		explain_unsafe_nodes(run->args, &run->outcome);
 		hold_lock(run);
-		if (run->left || is_broken_off(run)) {
+		if (run->control.goes_on && !run->lost) {
+			out_note(run->name,
+				 "the lock is left to expire instead of being released, because "
+				 "one of the command's processes is still running");
+		}
+		if (run->left || run->control.goes_on || is_broken_off(run)) {
 			leave(run);
 		}
 		release(run);

@@ -188,6 +188,7 @@ struct run {
 	struct once once;
 	struct outcome trouble; /* Why --once has given up; done if it has. */
 	int signum;		/* Came while there was no command to pass it on to. */
+	int forwarded;		/* The last signal that asked the command to exit. */
 	bool over;		/* The command has ended, or will not be started. */
 	bool started;		/* The guardian was told to start it. */
 	bool finished;		/* The command has ended; status is its wait status. */

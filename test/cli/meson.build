@@ -1,7 +1,7 @@
 # The command as its users run it: the built program, servers, shells and terminals. The programs in C
 # alone look inside.
 foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority', 'node_list',
-    'once_wait', 'output'] : []
+    'once_wait', 'output', 'process'] : []
   test('cli ' + theme,
     executable('test_cli_' + theme, 'test_' + theme + '.c',
       link_with: cli_parts,
@@ -19,21 +19,22 @@ if have_cli and pytest.found()
   wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '')
   # Takes a lock as any program does, and tells its numbers.
   tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
+  elusive_job = executable('elusive_job', 'elusive_job.c', dependencies: dependency('threads'))
   mostly_waiting = ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
-    'early_votes', 'alarms', 'admit']
+    'early_votes', 'alarms', 'admit', 'stopping', 'wrappers', 'survivors']
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
       'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
-      'sentinel_and_shards',
+      'sentinel_and_shards', 'stopping', 'wrappers', 'survivors',
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
       'run_without_command', 'status', 'status_output', 'two_lists', 'recipes']
     test('cli ' + theme, pytest,
       args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
-        'REDLOCK_CLIENT': tool_client.full_path(),
+        'REDLOCK_CLIENT': tool_client.full_path(), 'ELUSIVE_JOB': elusive_job.full_path(),
         'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
         'PYTHONPATH': root / 'test/support', 'COLUMNS': '200'},
-      depends: [redlock_tool, tool_client, wall_clock],
+      depends: [redlock_tool, tool_client, elusive_job, wall_clock],
       suite: 'cli',
       priority: mostly_waiting.contains(theme) ? 1 : 0, # See ../live.
       timeout: 60)

@@ -1,14 +1,12 @@
 """`run`: a command never goes on without the lock."""
 
-import os
-import pathlib
-import shutil
 import signal
 import subprocess
 import time
 
 import pytest
 
+from jobs import kill
 from processes import Program, listens, lives, parent, read, redlock, start, until
 from server_faults import freeze
 from servers import count
@@ -29,10 +27,6 @@ class Family:
 
     def living(self):
         return sum(map(lives, self.members))
-
-
-def kill(pid, number=signal.SIGKILL):
-    os.kill(pid, number)
 
 
 # A lease that has to end, and must not before the command is there: there is a third of it for a
@@ -116,9 +110,7 @@ def test_the_command_dies_when_tool_and_guardian_are_both_killed(nodes):
     kill(family.tool.pid, signal.SIGSTOP)
     kill(family.guardian)
     family.tool.end(signal.SIGKILL)
-    until(lambda: not lives(family.members[0]))
-    # Only the guardian could end the command's children, and it is dead.
-    os.killpg(family.members[0], signal.SIGKILL)
+    until(lambda: family.living() == 0)
 
 
 def test_a_guardian_that_is_frozen_is_woken_in_time(nodes):
@@ -212,64 +204,3 @@ def test_orphans_are_reaped_while_the_command_runs(nodes):
     parents = f"{parent(int(tool.out))},{tool.pid}"
     states = ["ps", "-o", "stat=", "--ppid", parents]
     until(lambda: b"Z" not in subprocess.check_output(states))
-
-
-# ---- A command that became root, and cannot be ended by the user that started it -----------------
-
-# sudo is what people use for that. Here a copy of setpriv(1) that belongs to root does it, so that
-# nothing of the machine has to be set up.
-NOBODY = "setpriv --pdeathsig KILL --reuid=65534 --regid=65534 --clear-groups".split()
-BECOME_ROOT = "./become-root --reuid=0 --regid=0 --clear-groups".split()
-# A job that ignores TERM, and prints its process id.
-JOB = "trap '' TERM; echo $$ >job; exec sleep 60"
-
-
-@pytest.fixture
-def user(nodes, place):
-    """Starts the tool as an ordinary user, with a command that may become root."""
-    shutil.copy(shutil.which("setpriv"), "become-root")
-    os.chmod("become-root", 0o4755)
-    place.chmod(0o711)
-    pathlib.Path("job").touch()
-
-    def run(line, script):
-        tool = [*NOBODY, os.environ["REDLOCK_TOOL"], "run", *line.split()]
-        return Program(*tool, "sh", "-c", script, *BECOME_ROOT, "sh", "-c", JOB)
-
-    # A file system may ignore that bit, and the tool may lie where only root can read.
-    root = Program(*NOBODY, *BECOME_ROOT, "id", "-u").wait()
-    version = Program(*NOBODY, os.environ["REDLOCK_TOOL"], "--version").wait()
-    if os.getuid() != 0 or root.out != "0\n" or version.code != 0:
-        pytest.skip("needs root, and a file system that lets programs become root")
-    return run
-
-
-def expect_told(tool, code):
-    """Of the job that goes on; it is ended here."""
-    job = int(read("job"))
-    assert lives(job)
-    kill(job)
-    assert tool.code == code
-    assert f"process {job} (" in tool.err
-    assert ", run by root) is still running without the lock" in tool.err
-    assert "sudo redlock run" in tool.err
-    assert "command stopped" not in tool.err
-
-
-def test_a_job_of_root_that_outlives_its_lease_is_named(nodes, user):
-    tool = user("--ttl 8s a", '"$0" "$@" & wait')
-    until(lambda: read("job"))
-    freeze(nodes)
-    expect_told(tool.wait(), 79)
-
-
-def test_a_job_of_root_that_is_left_behind_is_named(user):
-    tool = user("--kill-after 50ms b", '"$0" "$@" & until [ -s job ]; do sleep 0.01; done')
-    expect_told(tool.wait(), 0)
-
-
-# Then the tool itself ends the command.
-def test_a_job_of_root_whose_guardian_was_killed_is_named(user):
-    tool = user("c", '"$0" "$@" & wait')
-    kill(parent(parent(int(until(lambda: read("job"))))))
-    expect_told(tool.wait(), 79)

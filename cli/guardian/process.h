@@ -1,0 +1,40 @@
+/* process.h - the processes of this machine, as /proc describes them. */
+#ifndef CLI_GUARDIAN_PROCESS_H
+#define CLI_GUARDIAN_PROCESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+struct process {
+	uint64_t started; /* In clock ticks. Distinguishes processes that had the same ID. */
+	pid_t pid;
+	pid_t parent;
+	pid_t group;
+	pid_t session;
+	bool exited;	  /* All of its threads have exited, but it has not been reaped. */
+	bool only_forked; /* It has not executed a program of its own. */
+	char name[16];	  /* Not escaped. Has no arguments, which may hold secrets. */
+};
+
+/* Parse the contents of /proc/PID/stat. */
+bool process_parse(struct process *process, const char *text);
+
+/* Returns 0 or an errno. */
+int process_read(struct process *process, pid_t pid);
+
+/* Read @process again. Returns false if it is gone, even if its ID is in use again. */
+bool process_refresh(struct process *process);
+
+/* Send a signal to @process, and never to a later process with the same ID. */
+void process_signal(const struct process *process, int signum);
+
+/* Does this user lack the permission to signal @pid? As for kill(), -@pid is a group. */
+bool process_is_forbidden(pid_t pid);
+
+/* Call @visit for each visible process. Returns false if /proc cannot be used, or if @visit returns
+ * false. */
+bool process_each(bool (*visit)(const struct process *process, void *data), void *data);
+
+#endif

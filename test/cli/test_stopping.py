@@ -1,0 +1,212 @@
+"""`run`: which processes are stopped with the command, and which are left alone."""
+
+import os
+import pathlib
+import signal
+
+import pytest
+
+from jobs import STUBBORN, await_process, guardian_of, kill, run_job, write_script
+from processes import Program, lives, read, shell, stat, until
+from server_faults import freeze
+from servers import count
+
+LONG_GRACE = "--ttl 60s --kill-after 25s"
+NESTED = f'"$REDLOCK_TOOL" run {LONG_GRACE} inner setsid -w'
+# Lets a shell run its traps promptly, until finish() is called or the test's directory is removed.
+IDLE = "while [ -e stubborn ] && [ ! -e finish ]; do sleep 0.05; done"
+
+
+class Tree:
+    """A job with each kind of descendant."""
+
+    SCRIPT = """
+        (timeout 1h ./stubborn orphan &)
+        (setsid sh -c './stubborn daemon-child & exec ./stubborn daemon' &)
+        timeout 1h ./stubborn group &
+        setsid ./stubborn session &
+        echo $$ >command
+        exec sleep 60
+    """
+
+    def __init__(self, ttl="60s"):
+        self.tool = run_job(self.SCRIPT, f"--ttl {ttl} --kill-after 50ms --node-timeout 1s")
+        self.members = [await_process(name) for name in ("command", "orphan", "group", "session")]
+        self.daemons = [await_process(name) for name in ("daemon", "daemon-child")]
+
+    def await_stop(self):
+        until(lambda: not any(map(lives, self.members)))
+
+    def expect_stopped(self, code):
+        assert self.tool.wait().code == code
+        assert not any(map(lives, self.members))
+        assert all(map(is_undisturbed, self.daemons))
+
+
+def is_undisturbed(pid):
+    return stat(pid)[0] in "RSD"
+
+
+def finish():
+    pathlib.Path("finish").touch()
+
+
+# ---- Each reason to stop -------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
+def test_a_signal_stops_all_descendants_except_daemons(nodes, number):
+    tree = Tree()
+    kill(tree.tool.pid, number)
+    tree.expect_stopped(128 + number)
+
+
+def test_an_outage_stops_all_descendants_except_daemons(nodes):
+    tree = Tree("3s")
+    freeze(nodes[:3])
+    tree.expect_stopped(79)
+    assert "lock lost, command stopped" in tree.tool.err
+
+
+def test_replaced_keys_stop_all_descendants_except_daemons(nodes):
+    tree = Tree("3s")
+    for server in nodes:
+        server.ask("SET", "job", "another owner")
+    tree.expect_stopped(79)
+
+
+def test_a_long_suspension_stops_all_descendants_except_daemons(nodes):
+    tree = Tree("3s")
+    kill(tree.tool.pid, signal.SIGTSTP)
+    tree.await_stop()
+    kill(tree.tool.pid, signal.SIGCONT)
+    tree.expect_stopped(79)
+
+
+def test_killing_redlock_stops_all_descendants_except_daemons(nodes):
+    tree = Tree()
+    kill(tree.tool.pid)
+    tree.await_stop()
+    tree.expect_stopped(-signal.SIGKILL)
+
+
+def test_killing_the_guardian_stops_all_descendants_except_daemons(nodes):
+    tree = Tree()
+    kill(guardian_of(tree.tool))
+    tree.expect_stopped(79)
+
+
+def test_killing_the_command_stops_its_descendants_in_the_session(nodes):
+    tree = Tree()
+    tree.members.pop()  # It is an orphan in another session before redlock can know.
+    kill(tree.members[0])
+    tree.expect_stopped(137)
+
+
+def test_the_job_is_remembered_if_the_guardian_is_killed_while_stopping_it(nodes):
+    tool = run_job("echo $$ >command; setsid ./stubborn work & wait", LONG_GRACE)
+    command, work = await_process("command"), await_process("work")
+    kill(tool.pid, signal.SIGTERM)
+    until(lambda: not lives(command))
+    kill(guardian_of(tool))
+    assert tool.wait().code == 79 and not lives(work)
+
+
+# ---- While the job is being stopped --------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "wrapper, suspended", [("", False), ("setsid", False), ("setsid", True), (NESTED, False)]
+)
+def test_a_process_gets_term_once_and_cleans_up_under_the_lock(nodes, wrapper, suspended):
+    write_script("polite", f"trap 'echo term >>log' TERM; echo $$ >work; {IDLE}; echo end >>log")
+    script = f"trap 'until [ -s log ]; do sleep 0.02; done; exit 3' TERM; {wrapper} ./polite & wait"
+    tool = run_job(script, LONG_GRACE)
+    work = await_process("work")
+    if suspended:
+        kill(work, signal.SIGSTOP)
+    kill(tool.pid, signal.SIGTERM)
+    until(lambda: read("log"))
+    assert tool.runs_on() and count(nodes, "job") >= 3
+    finish()
+    assert (tool.wait().code, read("log")) == (3, "term\nend\n")
+
+
+def test_an_orphan_that_is_forked_after_term_is_stopped(nodes):
+    write_script("parent", f"trap '(./stubborn late &); exit' TERM; echo $$ >work; {IDLE}")
+    tool = run_job(f"trap : TERM; setsid ./parent & {IDLE}; true")
+    work = await_process("work")
+    kill(tool.pid, signal.SIGTERM)
+    late = await_process("late")
+    until(lambda: not lives(work))
+    finish()
+    assert tool.wait().code == 0 and not lives(late)
+
+
+@pytest.mark.parametrize("trick", ["exit-main-thread", "keep-forking", "odd-name"])
+def test_an_elusive_process_is_stopped(nodes, trick):
+    tool = run_job(f'setsid "$ELUSIVE_JOB" {trick} 3>held & wait')
+    until(lambda: tool.out)
+    assert (tool.end().code, tool.err) == (143, "")
+    assert Program("flock", "-n", "held", "true").wait().code == 0
+
+
+def test_killing_redlock_stops_the_job_of_a_nested_run_but_not_its_daemons(nodes):
+    inner = "(setsid ./stubborn daemon &); setsid ./stubborn work & wait"
+    tool = run_job(f"\"$REDLOCK_TOOL\" run inner sh -c '{inner}'")
+    work, daemon, guardian = await_process("work"), await_process("daemon"), guardian_of(tool)
+    kill(tool.pid)
+    until(lambda: not lives(guardian))
+    assert not lives(work) and is_undisturbed(daemon)
+
+
+# ---- What is left alone --------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("victim", ["redlock", "guardian"])
+def test_processes_that_redlock_inherits_from_a_shell_are_left_alone(nodes, victim):
+    write_script("stubborn", STUBBORN)
+    script = """
+        ./stubborn sibling &
+        (until [ -s work ]; do sleep 0.02; done; timeout 1h ./stubborn orphan &) &
+        exec "$REDLOCK_TOOL" run -c 'timeout 1h ./stubborn work; true' job
+    """
+    tool = shell(script)
+    work, *others = map(await_process, ("work", "sibling", "orphan"))
+    guardian = guardian_of(tool)
+    kill(guardian if victim == "guardian" else tool.pid)
+    tool.wait()
+    until(lambda: not lives(guardian))
+    assert not lives(work) and all(map(is_undisturbed, others))
+
+
+def test_a_normal_exit_leaves_other_process_groups_running(nodes):
+    tool = run_job(f"timeout 1h ./stubborn group & setsid ./stubborn session & {IDLE}")
+    others = [await_process("group"), await_process("session")]
+    finish()
+    assert (tool.wait().code, tool.err) == (0, "")
+    assert all(map(is_undisturbed, others))
+
+
+def test_a_reload_does_not_reach_workers_outside_the_group(nodes):
+    worker = "setsid sh -c 'echo $$ >work; exec sleep 60'"
+    tool = run_job(f"trap 'echo reloaded' HUP; {worker} & {IDLE}")
+    work = await_process("work")
+    kill(tool.pid, signal.SIGHUP)
+    until(lambda: tool.out)
+    assert tool.runs_on() and is_undisturbed(work)
+
+
+def test_without_proc_the_process_group_is_stopped(nodes, monkeypatch):
+    # The dynamic linker needs /proc to find a library relative to the program.
+    build = pathlib.Path(os.environ["REDLOCK_BUILT"]).parent.parent
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(build / "lib"), prepend=":")
+    hide = 'mount -t tmpfs none /proc && exec "$REDLOCK_TOOL" "$@"'
+    without_proc = ["unshare", "--mount", "sh", "-c", hide, "sh"]
+    trial = Program(*without_proc, "--version").wait()
+    if trial.code != 0 or trial.err:
+        pytest.skip("needs root, mount namespaces, and a build without sanitizers")
+    write_script("stubborn", STUBBORN)
+    tool = Program(*without_proc, "run", "--kill-after=50ms", "-c", "./stubborn work & wait", "job")
+    work = await_process("work")
+    assert tool.end().code == 143 and not lives(work)
