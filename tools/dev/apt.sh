@@ -119,6 +119,12 @@ missing_neighbours()
 	missing_modules redis.lock=python3-redis
 }
 
+# Programs under which the tests run jobs. The other wrappers are part of every Debian system.
+missing_wrappers()
+{
+	missing_programs sudo=sudo make=make script=bsdutils
+}
+
 # The frameworks in which the Python package is tested. The system's own Python runs them.
 missing_frameworks()
 {

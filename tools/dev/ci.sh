@@ -462,6 +462,7 @@ checks_install()
 	mapfile -t tools < <(
 		missing_programs gcc=gcc g++=g++ clang=clang clang-format=clang-format cmake=cmake git=git \
 			mandoc=mandoc abidiff=abigail-tools zsh=zsh fish=fish node=nodejs "$@"
+		missing_wrappers
 		missing_neighbours
 	)
 	install_packages "${tools[@]}"
