@@ -185,6 +185,7 @@ static int take_words(struct reader *reader)
 {
 	struct args *args = reader->args;
 	args->operand_count = reader->argc - reader->at;
+	args->run.dashes_first = reader->dashes;
 	bool dashed = args->operand_count > 1 && strcmp(args->operands[1], "--") == 0;
 	if (dashed) {
 		drop_dashes(args);

@@ -68,6 +68,7 @@ struct run_args {
 	const char *shell_command;
 	const char *stats;  /* File to keep statistics in, or NULL. */
 	bool empty_command; /* "NAME --", and nothing behind it. */
+	bool dashes_first;  /* "-- NAME". */
 };
 
 struct status_args {

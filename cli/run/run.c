@@ -84,6 +84,18 @@ static void warn_of_wait(const struct args *args)
 	}
 }
 
+/* `redlock run $UNSET -- job` is a valid way to hold the lock "job". However, only a name that
+ * starts with '-' needs the dashes. */
+static void warn_of_missing_name(const struct args *args)
+{
+	if (args->run.dashes_first && args->operand_count == 1 && args->run.shell_command == NULL &&
+	    args->operands[0][0] != '-') {
+		out_note(args->operands[0],
+			 "warning: is NAME missing before '--'? This is used as the name of the "
+			 "lock, and no command is run; if that is intended, leave out the '--'");
+	}
+}
+
 static void choose_command(struct run *run)
 {
 	struct args *args = run->args;
@@ -789,6 +801,7 @@ int verb_run(struct args *args)
 	if (code != 0) {
 		return code;
 	}
+	warn_of_missing_name(args);
 	warn_of_wait(args);
 	once_choose(args);
 	run.name = args->operands[0];
