@@ -198,7 +198,7 @@ static void again(struct sim_lock *lock, enum rlk_event news, int status)
 
 TEST(callbacks_may_start_the_next_operation)
 {
-	unsigned left = 10;
+	static unsigned left = 10; /* The teardown calls again(), too. */
 	struct sim_lock *lock;
 
 	scene(3);
