@@ -1,8 +1,8 @@
 /* main.c - the redlock command: reads the command line, then runs a verb or prints its help. */
+#include "../lib/system/standard_streams.h"
 #include "args/args.h"
 #include "tool.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -90,22 +90,10 @@ static const struct verb *verb_find(const char *name)
 	return NULL;
 }
 
-/* If the tool starts with a standard stream closed, the next socket would get that number, and
- * output would go to a server. Fill the gaps with something that fails like a closed file, and that
- * COMMAND does not inherit. */
-static void fill_standard_streams(void)
-{
-	for (int fd = 0; fd < 3; fd++) {
-		if (fcntl(fd, F_GETFD) < 0) {
-			open("/dev/null", (fd == 0 ? O_WRONLY : O_RDONLY) | O_CLOEXEC);
-		}
-	}
-}
-
 int main(int argc, char **argv)
 {
 	struct args args;
-	fill_standard_streams();
+	rlk_reserve_standard_streams();
 	int code = args_read(&args, argc, argv, verb_find);
 	if (code == 0 && args.version) {
 		code = print("redlock " REDLOCK_VERSION "\n");

@@ -21,8 +21,12 @@ FORBIDDEN = {
     "sleeps": "sleep usleep nanosleep clock_nanosleep pause select poll gethostbyname",
     "changes what is the program's": "setenv putenv unsetenv setlocale chdir umask setrlimit",
 }
-# The library's own threads take no signals, so those are blocked while it starts one.
-ALLOWED = {("pthread_sigmask", "system_thread.c.o")}
+ALLOWED = {
+    # The library's own threads take no signals, so those are blocked while it starts one.
+    ("pthread_sigmask", "system_thread.c.o"),
+    # fork() waits for a bounded time until those threads hold no lock.
+    ("nanosleep", "system_fork_gate.c.o"),
+}
 FORTIFIED = re.compile(r"^__(\w+)_chk$")
 
 

@@ -27,8 +27,12 @@ FOLDERS |= {
     "bench": {"include", "bench"},
     "test": {"include", *LAYERS, "cli", "test"},
 }
-# The baseline client of the benchmark must read a URL exactly as the library does.
-SINGLE_HEADERS = {"bench": {"lib/redis/url.h"}}
+SINGLE_HEADERS = {
+    # The baseline client of the benchmark must read a URL exactly as the library does.
+    "bench": {"lib/redis/url.h", "lib/system/standard_streams.h"},
+    "cli": {"lib/system/standard_streams.h"},
+    "test": {"lib/system/fork_gate.h"},
+}
 
 # Other people's headers, and the folders that may see them.
 HIREDIS = re.compile(r"^(hiredis/.*|hiredis\w*\.h|async\.h|sds\.h|read\.h|alloc\.h)$")
