@@ -10,6 +10,7 @@
 
 #include "../../lib/text/other_type.h"
 #include "../../lib/text/resource_name.h"
+#include "../../lib/text/tls_warning.h"
 #include "../tool.h"
 
 /* Time for each step of the search for locks on a node. */
@@ -49,11 +50,13 @@ static void purpose_of(const struct args *args, char *text, size_t size)
 static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
 	static const char of_type[] = "warning: " RLK_WARNING_OTHER_TYPE;
+	static const char of_tls[] = "warning: " RLK_WARNING_TLS_FILES;
 	(void)client;
 	(void)data;
 	if (out_verbose(2)) {
 		fprintf(stderr, "redlock: trace: %s\n", line);
-	} else if (strncmp(line, of_type, sizeof of_type - 1) == 0) {
+	} else if (strncmp(line, of_type, sizeof of_type - 1) == 0 ||
+		   strncmp(line, of_tls, sizeof of_tls - 1) == 0) {
 		out_note(NULL, "%s", line);
 	}
 }

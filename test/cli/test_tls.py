@@ -40,6 +40,18 @@ def test_run_takes_and_renews_a_lock_over_tls(new_nodes, certs):
 
 
 @needs_tls
+def test_run_warns_of_a_file_that_cannot_be_reloaded(new_nodes, certs):
+    (server,) = new_nodes(1, old=True, cert=certs / "server.crt")
+    authority = pathlib.Path("ca.crt")
+    authority.write_bytes((certs / "ca.crt").read_bytes())
+    tool = hold("--ttl 9s --tls-ca ca.crt job")
+    authority.unlink()
+    server.ask("CLIENT", "KILL", "TYPE", "normal")
+    assert renewed(server, "job")
+    assert "warning: the TLS files cannot be reloaded" in tool.end().err
+
+
+@needs_tls
 def test_run_refuses_a_certificate_for_another_host(new_nodes, certs):
     new_nodes(1, old=True, cert=certs / "other.crt")
     result = redlock(f"run -n --tls-ca {certs}/ca.crt job echo ran")
