@@ -43,6 +43,7 @@ npm          a reproducible build of the Node.js package, tested with npm on Deb
 wheel        self-contained Python wheels, tested with each Python version in Debian
 commands     mutants of the commands that the library sends to servers
 promises     mutants of the language packages, which the conformance suite must detect
+forks        1,000 forks at random moments over TLS, in C and in Python
 valgrind     the simulator in valgrind
 processors   unit and sim on 32-bit ARM, on s390x, and with musl
 chaos        soak tests: clients compete for locks while servers and the network fail
@@ -214,6 +215,13 @@ check_python()
 {
 	if step "frameworks for the tests of the Python package" python_build; then
 		meson_tests build testlog --num-processes "$test_processes" --suite python
+	fi
+}
+
+check_forks()
+{
+	if step "the tests of forking are built" test_build tls python; then
+		REDLOCK_TEST_FORKS=1000 meson_tests build testlog 'tls fork' 'python test_tls_fork'
 	fi
 }
 
