@@ -100,8 +100,7 @@ static void report_survivor(const char *lock_name, const struct process *process
 	} else {
 		out_error(lock_name,
 			  "process %d (%s) has not exited after KILL. Check whether it is blocked "
-			  "on a "
-			  "disk or a network file system",
+			  "on a disk or a network file system",
 			  (int)process->pid, program);
 	}
 }

@@ -633,7 +633,8 @@ enum redlock_mismatch {
  *
  * Lines that begin with "warning: " are intended for the program's log. The client warns once about
  * each conflict with the settings of other clients, each node that may evict locks, each node
- * whose failovers may go unnoticed, and up to 16 keys that hold a lock but are not strings. */
+ * whose failovers may go unnoticed, and up to 16 keys that hold a lock but are not strings. It
+ * also warns if its TLS files cannot be reloaded, and if a change of nodes cannot finish. */
 typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
 
 struct redlock_credentials;
@@ -1007,7 +1008,8 @@ REDLOCK_API int redlock_client_new(struct redlock_client **client, struct uv_loo
  *
  * To replace all servers, first give every client both lists ("old | new"), and later only the new
  * one. Never give a client only the new list while another client still has only the old one. The
- * function rejects a list that shares no majority with the current one.
+ * function rejects a list that shares no majority with the current one. Therefore, if a majority of
+ * the old nodes is gone for good, the program must create a new client or be restarted.
  *
  * Returns 0 if the change was started. Otherwise nothing changes, @cb is never called, an
  * explanation is stored in @error unless that is NULL, and the function returns one of the
