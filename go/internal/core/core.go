@@ -24,11 +24,11 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 167)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn128, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn250, m._on_node_alarm, m._gone, m._done, m.fn306, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn438, m.fn440, m.fn443, m.fn444, m.fn446, m.fn447, m.fn448, m.fn449, m.fn484, m._tell, m.fn499, m._on_lost, m._on_at_risk, m._on_waiting, m._on_extended, m._on_released, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn628, m.fn629, m._on_pong, m.fn630, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn647, m._on_told, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn676, m.fn677, m._on_checked, m._on_enrolled, m.fn718, m.fn719, m._on_greeted, m._on_subscribed, m.fn725, m.fn720, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn794, m.fn796, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn813, m.fn814, m.fn815, m.fn817, m.fn818, m.fn819, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn878, m.fn910, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn129, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn252, m._on_node_alarm, m._gone, m._done, m.fn308, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn440, m.fn442, m.fn445, m.fn446, m.fn448, m.fn449, m.fn450, m.fn451, m.fn486, m._tell, m.fn501, m._on_lost, m._on_at_risk, m._on_waiting, m._on_extended, m._on_released, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn630, m.fn631, m._on_pong, m.fn632, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn649, m._on_told, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn678, m.fn679, m._on_checked, m._on_enrolled, m.fn720, m.fn721, m._on_greeted, m._on_subscribed, m.fn727, m.fn722, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn797, m.fn799, m._on_changed, m._on_peeked, m._on_lost_permit, m._on_at_risk_permit, m._on_waiting_permit, m.fn816, m.fn817, m.fn818, m.fn820, m.fn821, m.fn822, m._on_acquired_permit, m._on_extended_permit, m._on_released_permit, m._strcmp, m.fn882, m.fn914, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(326880)
+	m.___stack_pointer = i32(327488)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -64,6 +64,7 @@ type Xhost = interface {
 	Xread(v0, v1, v2 int32) int32
 	Xresolve(v0, v1 int32)
 	XtlsOpen(v0, v1, v2, v3, v4, v5 int32) int32
+	XtlsRenew(v0, v1 int32) int32
 	XtlsStart(v0, v1 int32)
 	XtlsWaits(v0 int32) int32
 	Xtrace(v0 int32)
@@ -170,6 +171,9 @@ func (m *Module) _host_fail(v0 int32) {
 func (m *Module) _host_tls_open(v0, v1, v2, v3, v4, v5 int32) int32 {
 	return m._host.XtlsOpen(v0, v1, v2, v3, v4, v5)
 }
+func (m *Module) _host_tls_renew(v0, v1 int32) int32 {
+	return m._host.XtlsRenew(v0, v1)
+}
 func (m *Module) _host_tls_start(v0, v1 int32) {
 	m._host.XtlsStart(v0, v1)
 }
@@ -252,7 +256,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -262,9 +266,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(61604)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(62212)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -274,8 +278,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(61604)))
-				t13 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(62212)))
+				t13 := int32(load32(mem, uint64(uint32(i32(62192)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -374,7 +378,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -397,13 +401,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -591,7 +595,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -636,7 +640,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -909,17 +913,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(36583), v9)
+									t30 := m._strncasecmp(t29, i32(36837), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(36190), v9)
+									t31 := m._strncasecmp(v7, i32(36444), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(36581), v9)
+									t32 := m._strncasecmp(v7, i32(36835), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -974,7 +978,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -987,7 +991,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(18780), v1)
+										_ = m._snprintf(v2, i32(128), i32(19034), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1020,10 +1024,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
+												m.___assert_fail(i32(40967), i32(39819), i32(436), i32(14049))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1057,7 +1061,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(42502), i32(39461), i32(629), i32(16189))
+													m.___assert_fail(i32(42927), i32(39819), i32(629), i32(16189))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1080,7 +1084,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(42223), i32(39461), i32(484), i32(31855))
+														m.___assert_fail(i32(42648), i32(39819), i32(484), i32(32109))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1195,7 +1199,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1230,10 +1234,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(36583))
+											t107 := m._strcasecmp(v12, i32(36837))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(36581))
+												t109 := m._strcasecmp(v12, i32(36835))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1333,7 +1337,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1350,7 +1354,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(41797), i32(39461), i32(506), i32(31855))
+												m.___assert_fail(i32(42222), i32(39819), i32(506), i32(32109))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1369,7 +1373,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(40610), i32(39461), i32(517), i32(31855))
+											m.___assert_fail(i32(41035), i32(39819), i32(517), i32(32109))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1418,10 +1422,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1507,7 +1511,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1649,10 +1653,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
+				m.___assert_fail(i32(40967), i32(39819), i32(436), i32(14049))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1733,10 +1737,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
+					m.___assert_fail(i32(40967), i32(39819), i32(436), i32(14049))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1844,7 +1848,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(48826), i32(39461), i32(727), i32(38980))
+			m.___assert_fail(i32(49371), i32(39819), i32(727), i32(39338))
 			panic("unreachable")
 		}
 		{
@@ -2079,10 +2083,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
+			m.___assert_fail(i32(40967), i32(39819), i32(436), i32(14049))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2162,10 +2166,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(40542), i32(39461), i32(436), i32(14049))
+					m.___assert_fail(i32(40967), i32(39819), i32(436), i32(14049))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2352,7 +2356,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(48826), i32(39461), i32(762), i32(32917))
+			m.___assert_fail(i32(49371), i32(39819), i32(762), i32(33171))
 			panic("unreachable")
 		}
 		{
@@ -2455,7 +2459,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2550,7 +2554,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(61584)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(62192)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2618,12 +2622,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2633,10 +2637,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(40808), i32(39263), i32(695), i32(18826))
+				m.___assert_fail(i32(41233), i32(39621), i32(695), i32(19080))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2685,27 +2689,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2740,7 +2744,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2752,7 +2756,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2763,11 +2767,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(61656)))
+		store32(mem, uint32(v2), uint32(i32(62264)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(61628))
+		t4 := m._redisReaderCreateWithFunctions(i32(62236))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3381,7 +3385,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3402,7 +3406,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3421,7 +3425,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3461,10 +3465,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(40943), i32(39263), i32(137), i32(14143))
+	m.___assert_fail(i32(41368), i32(39621), i32(137), i32(14143))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(42065), i32(39263), i32(164), i32(14143))
+	m.___assert_fail(i32(42490), i32(39621), i32(164), i32(14143))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3474,7 +3478,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3486,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3531,14 +3535,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(42065), i32(39263), i32(196), i32(14072))
+	m.___assert_fail(i32(42490), i32(39621), i32(196), i32(14072))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3569,7 +3573,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(42065), i32(39263), i32(216), i32(14090))
+	m.___assert_fail(i32(42490), i32(39621), i32(216), i32(14090))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3580,7 +3584,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3589,7 +3593,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3632,14 +3636,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(42065), i32(39263), i32(253), i32(14162))
+	m.___assert_fail(i32(42490), i32(39621), i32(253), i32(14162))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3669,14 +3673,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(42065), i32(39263), i32(271), i32(14127))
+	m.___assert_fail(i32(42490), i32(39621), i32(271), i32(14127))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3712,14 +3716,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(42065), i32(39263), i32(291), i32(14110))
+	m.___assert_fail(i32(42490), i32(39621), i32(291), i32(14110))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3735,7 +3739,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3751,7 +3755,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3811,7 +3815,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3825,7 +3829,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3841,7 +3845,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3849,7 +3853,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3894,7 +3898,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3908,7 +3912,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3924,7 +3928,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3932,7 +3936,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4213,7 +4217,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(41869), i32(39446), i32(649), i32(31154))
+											m.___assert_fail(i32(42294), i32(39804), i32(649), i32(31408))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4280,37 +4284,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(51839), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(52260), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+51673])
+													t17 := int32(mem[uint64(uint32(i32(0)))+52094])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+51669))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+52090))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+51668])
+													t19 := int32(mem[uint64(uint32(i32(0)))+52089])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+51664))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+52085))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+51500])
+													t21 := int32(mem[uint64(uint32(i32(0)))+51921])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+51496))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+51917))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+51859])
+													t23 := int32(mem[uint64(uint32(i32(0)))+52280])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+51855))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+52276))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+51854])
+													t25 := int32(mem[uint64(uint32(i32(0)))+52275])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+51850))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+52271))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4319,16 +4323,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(51845), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(52266), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(51487), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(51908), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(32743), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(32997), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4461,11 +4465,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+32509))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+32763))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+32517))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+32771))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+32525])
+												t227 := int32(mem[uint64(uint32(i32(0)))+32779])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4517,9 +4521,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+32572))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+32826))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+32577))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+32831))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4532,10 +4536,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(32449))
+															t210 := m._strcasecmp(v2+i32(64), i32(32703))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(30934))
+																t212 := m._strcasecmp(v2+i32(64), i32(31188))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4546,10 +4550,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(32448))
+															t211 := m._strcasecmp(v2+i32(64), i32(32702))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(30933))
+																t213 := m._strcasecmp(v2+i32(64), i32(31187))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4578,7 +4582,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(32610))
+														m.___redisReaderSetError(v0, i32(4), i32(32864))
 														mem = m.memory
 														goto l4
 													}
@@ -4629,13 +4633,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+35876))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+36130))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+35884))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+36138))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+35892))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+36146))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+35900])
+												t209 := int32(mem[uint64(uint32(i32(0)))+36154])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4645,7 +4649,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(42297), v5, i32(5))
+													t181 := m._memchr(i32(42722), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4702,9 +4706,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+32557))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+32811))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+32563))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+32817))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4762,9 +4766,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+32540))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+32794))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+32548))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+32802))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4931,7 +4935,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(48268)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(48700)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5034,7 +5038,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
+																m.___assert_fail(i32(14568), i32(39804), i32(259), i32(32060))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5087,13 +5091,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+35958))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+36212))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+35966))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+36220))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+35974))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+36228))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+35981))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+36235))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5127,11 +5131,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+31932))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+32186))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+31940))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+32194))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+31946))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+32200))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5164,7 +5168,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(62192)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5178,7 +5182,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(61584)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(62192)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5322,11 +5326,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+31910))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+32164))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+31918))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+32172))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+31923))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+32177))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5380,13 +5384,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+35927))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+36181))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+35935))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+36189))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+35943))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+36197))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+35949))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+36203))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5487,7 +5491,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
+						m.___assert_fail(i32(42362), i32(39804), i32(254), i32(32060))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5531,11 +5535,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+32586))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+32840))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+32594))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+32848))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+32601))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+32855))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5652,7 +5656,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
+					m.___assert_fail(i32(14568), i32(39804), i32(259), i32(32060))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5757,7 +5761,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
+	m.___assert_fail(i32(42362), i32(39804), i32(254), i32(32060))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5933,7 +5937,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(14568), i32(39446), i32(259), i32(31806))
+			m.___assert_fail(i32(14568), i32(39804), i32(259), i32(32060))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5942,7 +5946,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(41937), i32(39446), i32(254), i32(31806))
+	m.___assert_fail(i32(42362), i32(39804), i32(254), i32(32060))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6027,14 +6031,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(52260))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(52684))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6095,7 +6099,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61584))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62192))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6121,11 +6125,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(52280))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(52704))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6220,7 +6224,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(52280))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(52704))))
 			v5 = t13
 		}
 	l12:
@@ -6291,7 +6295,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(61584)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(62192)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6305,7 +6309,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+61584))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+62192))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6314,7 +6318,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(61584)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(62192)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6559,7 +6563,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(29800), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(30054), i32(0))
 			mem = m.memory
 			v4 = t1
 			goto l2
@@ -6599,7 +6603,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(17585), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(17709), v7)
 			mem = m.memory
 			v4 = t12
 			goto l2
@@ -6614,14 +6618,14 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		{
 			t14 := int32(load32(mem, uint64(uint32(v7))+76))
 			v4 = t14
-			p15 := i32(52552)
+			p15 := i32(52984)
 			if v4 != 0 {
 				p15 = v4
 			}
 			v4 = p15
 			t16 := int32(load32(mem, uint64(uint32(v4))+8))
 			t17 := int32(load32(mem, uint32(v4)))
-			t18 := m.t0[uint(t17)].(func(int32, int32, int32) int32)(i32(1), i32(61624), t16)
+			t18 := m.t0[uint(t17)].(func(int32, int32, int32) int32)(i32(1), i32(61664), t16)
 			mem = m.memory
 			v8 = t18
 			if v8 != 0 {
@@ -6639,7 +6643,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		store32(mem, uint32(v8+i32(128)), uint32(t21))
 		v9 = v8 + i32(132)
 		memory_copy(mem, uint32(v9), uint32(v7+i32(16)), uint32(i32(128)))
-		mem[uint64(uint32(v8))+56685] = byte(v5)
+		mem[uint64(uint32(v8))+56725] = byte(v5)
 		store32(mem, uint32(v8), uint32(v1))
 		v10 = v8 + i32(4)
 		m._rlk_process_note(v10)
@@ -6731,7 +6735,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			}
 		l8:
 			t47 := int64(load64(mem, uint64(uint32(v7))+152))
-			m._rlk_mark_write(v8+i32(56696), t47)
+			m._rlk_mark_write(v8+i32(56736), t47)
 			mem = m.memory
 			t48 := int32(load32(mem, uint32(v3)))
 			t49 := v8
@@ -6741,12 +6745,12 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				p50 = v4
 			}
 			v4 = p50
-			store32(mem, uint64(uint32(t49))+56636, uint32(v4))
+			store32(mem, uint64(uint32(t49))+56676, uint32(v4))
 			t51 := m._rlk_calloc(v8, v4*i32(6728))
 			mem = m.memory
 			t52 := v8
 			v2 = t51
-			store32(mem, uint64(uint32(t52))+56632, uint32(v2))
+			store32(mem, uint64(uint32(t52))+56672, uint32(v2))
 			{
 				{
 					if v2 == 0 {
@@ -6765,7 +6769,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						memory_copy(mem, uint32(v2+v1), uint32(v4), uint32(i32(1668)))
 						v1 = v1 + i32(6728)
 						v4 = v4 + i32(1668)
-						t54 := int32(load32(mem, uint64(uint32(v8))+56632))
+						t54 := int32(load32(mem, uint64(uint32(v8))+56672))
 						v2 = t54
 						if v2 != 0 {
 							goto l11
@@ -6786,7 +6790,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					t59 := m._rlk_identity_write(v8)
 					mem = m.memory
 					store32(mem, uint64(uint32(v8))+264, uint32(t59))
-					t60 := m._rlk_format_key(v4, i32(30642), i32(19), i32(0))
+					t60 := m._rlk_format_key(v4, i32(30896), i32(19), i32(0))
 					mem = m.memory
 					t61 := m._rlk_calloc(v8, t60+i32(1))
 					mem = m.memory
@@ -6812,7 +6816,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l9
 			}
 		l13:
-			_ = m._rlk_format_key(v4, i32(30642), i32(19), v1)
+			_ = m._rlk_format_key(v4, i32(30896), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v8))+236, uint32(i32(0)))
 			t67 := v8
@@ -6822,9 +6826,9 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			store64(mem, uint64(uint32(v8))+184, uint64(t68))
 			v2 = v8 + i32(272)
 			t70 := v2
-			p69 := i32(52564)
+			p69 := i32(52996)
 			if v11 != 0 {
-				p69 = i32(52612)
+				p69 = i32(53044)
 			}
 			t71 := int32(load32(mem, uint32(v3)))
 			t72 := int64(load64(mem, uint64(uint32(v7))+160))
@@ -6857,7 +6861,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			v13 = t79
 			t80 := int32(load32(mem, uint64(uint32(v8))+224))
 			v14 = t80
-			t81 := int32(load32(mem, uint64(uint32(v8))+56632))
+			t81 := int32(load32(mem, uint64(uint32(v8))+56672))
 			v15 = t81
 			t82 := int32(load32(mem, uint32(v8)))
 			v16 = t82
@@ -6889,29 +6893,29 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 			store32(mem, uint32(v8+i32(46172)), uint32(i32(0)))
 			t86 := int32(mem[uint64(uint32(v8))+232])
 			v2 = t86
-			memory_zero(mem, uint32(v8+i32(46196)), uint32(i32(220)))
-			store32(mem, uint64(uint32(v8))+46452, uint32(v9))
-			store32(mem, uint64(uint32(v8))+46448, uint32(v4))
-			store32(mem, uint64(uint32(v8))+46444, uint32(v11))
-			store32(mem, uint64(uint32(v8))+46440, uint32(v12))
-			store32(mem, uint64(uint32(v8))+46436, uint32(v1))
-			store32(mem, uint64(uint32(v8))+46428, uint32(v13))
-			store32(mem, uint64(uint32(v8))+46424, uint32(v14))
-			store32(mem, uint64(uint32(v8))+46420, uint32(i32(0)))
-			store32(mem, uint64(uint32(v8))+46416, uint32(v15))
-			store32(mem, uint64(uint32(v8))+46432, uint32(v8))
-			memory_zero(mem, uint32(v8+i32(46456)), uint32(i32(9120)))
-			mem[uint64(uint32(v8))+55576] = byte(v5)
-			memory_zero(mem, uint32(v8+i32(55577)), uint32(i32(1039)))
-			store64(mem, uint64(uint32(v8))+56618, uint64(i64(0)))
-			mem[uint64(uint32(v8))+56617] = byte(v2)
+			memory_zero(mem, uint32(v8+i32(46196)), uint32(i32(252)))
+			store32(mem, uint64(uint32(v8))+46484, uint32(v9))
+			store32(mem, uint64(uint32(v8))+46480, uint32(v4))
+			store32(mem, uint64(uint32(v8))+46476, uint32(v11))
+			store32(mem, uint64(uint32(v8))+46472, uint32(v12))
+			store32(mem, uint64(uint32(v8))+46468, uint32(v1))
+			store32(mem, uint64(uint32(v8))+46460, uint32(v13))
+			store32(mem, uint64(uint32(v8))+46456, uint32(v14))
+			store32(mem, uint64(uint32(v8))+46452, uint32(i32(0)))
+			store32(mem, uint64(uint32(v8))+46448, uint32(v15))
+			store32(mem, uint64(uint32(v8))+46464, uint32(v8))
+			memory_zero(mem, uint32(v8+i32(46488)), uint32(i32(9120)))
+			mem[uint64(uint32(v8))+55608] = byte(v5)
+			memory_zero(mem, uint32(v8+i32(55609)), uint32(i32(1047)))
+			store64(mem, uint64(uint32(v8))+56658, uint64(i64(0)))
+			mem[uint64(uint32(v8))+56657] = byte(v2)
 			t87 := v8
 			var p88 int32
 			if v17 == i32(3) {
 				p88 = 1
 			}
-			mem[uint64(uint32(t87))+56616] = byte(p88)
-			store64(mem, uint32(v8+i32(56624)), uint64(i64(0)))
+			mem[uint64(uint32(t87))+56656] = byte(p88)
+			store64(mem, uint32(v8+i32(56664)), uint64(i64(0)))
 			t89 := v8
 			var p90 int32
 			if v4 == i32(1) {
@@ -6963,7 +6967,7 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			goto l0
 		}
 		store32(m.memory, uint64(uint32(v3))+32, uint32(v3+i32(48)))
-		m._rlk_trace(v0+i32(272), i32(18595), v3+i32(32))
+		m._rlk_trace(v0+i32(272), i32(18802), v3+i32(32))
 		{
 			if v2 == 0 {
 				goto l1
@@ -6976,12 +6980,12 @@ func (m *Module) _warn_of_environment(v0, v1, v2 int32) {
 			}
 			store32(m.memory, uint64(uint32(v3))+16, uint32(v1))
 			store32(m.memory, uint64(uint32(v3))+20, uint32(v3+i32(48)))
-			_ = m._rlk_error(v2, i32(0), i32(18355), v3+i32(16))
+			_ = m._rlk_error(v2, i32(0), i32(18562), v3+i32(16))
 			goto l0
 		}
 	l1:
 		store32(m.memory, uint32(v3), uint32(v3+i32(48)))
-		_ = m._rlk_error(v2, i32(0), i32(18780), v3)
+		_ = m._rlk_error(v2, i32(0), i32(19034), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(688)
@@ -7008,7 +7012,7 @@ func (m *Module) _open_handles(v0 int32) {
 	store32(mem, uint32(v3), uint32(v0))
 	store32(mem, uint32(v4), uint32(v0))
 	store32(mem, uint32(v2), uint32(v0))
-	store32(mem, uint32(v0+i32(61580)), uint32(i32(4)))
+	store32(mem, uint32(v0+i32(61620)), uint32(i32(4)))
 	store64(mem, uint32(v0+i32(104)), uint64(i64(-1)))
 	store32(mem, uint64(uint32(v0))+16, uint32(v0))
 	_ = m._uv_prepare_start(v1, i32(25))
@@ -7026,7 +7030,7 @@ func (m *Module) _on_prepare(v0 int32) {
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(61577))])
+		t2 := int32(mem[uint32(v0+i32(61617))])
 		if t2 != 0 {
 			return
 		}
@@ -7094,7 +7098,7 @@ func (m *Module) _on_check(v0 int32) {
 		t8 := m._turn(v0)
 		v2 = t8
 		m.memory[uint64(uint32(v0))+112] = byte(i32(0))
-		t9 := int32(m.memory[uint32(v0+i32(61577))])
+		t9 := int32(m.memory[uint32(v0+i32(61617))])
 		if t9 != 0 {
 			return
 		}
@@ -7104,7 +7108,7 @@ func (m *Module) _on_check(v0 int32) {
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+0xdd88))
 		return t0
 	}
 	return i32(0)
@@ -7114,7 +7118,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v1 = i32(0)
 	v2 = i32(0)
 	{
-		t0 := int32(m.memory[uint64(uint32(v0))+61512])
+		t0 := int32(m.memory[uint64(uint32(v0))+61552])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7136,7 +7140,7 @@ l0:
 l1:
 	{
 		{
-			t5 := int32(load32(m.memory, uint64(uint32(v0))+61568))
+			t5 := int32(load32(m.memory, uint64(uint32(v0))+61608))
 			if t5 != 0 {
 				goto l2
 			}
@@ -7183,11 +7187,11 @@ l3:
 		}
 	l8:
 		m._rlk_ios_flush(v0 + i32(46144))
-		t13 := int32(m.memory[uint64(uint32(v0))+61576])
+		t13 := int32(m.memory[uint64(uint32(v0))+61616])
 		if t13 == 0 {
 			goto l7
 		}
-		t14 := int32(m.memory[uint32(v0+i32(61577))])
+		t14 := int32(m.memory[uint32(v0+i32(61617))])
 		if t14 != 0 {
 			goto l7
 		}
@@ -7201,7 +7205,7 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	m._rlk_cluster_fini(v0 + i32(272))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t0 := int32(load32(mem, uint64(uint32(v0))+56672))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -7211,14 +7215,14 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v2 = v2 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+56636))
+			t1 := int32(load32(mem, uint64(uint32(v0))+56676))
 			if uint32(v2) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v1 + v3)
 			mem = m.memory
 			v3 = v3 + i32(6728)
-			t2 := int32(load32(mem, uint64(uint32(v0))+56632))
+			t2 := int32(load32(mem, uint64(uint32(v0))+56672))
 			v1 = t2
 			if v1 != 0 {
 				goto l1
@@ -7232,7 +7236,7 @@ l0:
 	mem = m.memory
 	m._rlk_mismatch_free(v0 + i32(46144))
 	mem = m.memory
-	t3 := int32(load32(mem, uint64(uint32(v0))+56632))
+	t3 := int32(load32(mem, uint64(uint32(v0))+56672))
 	m._rlk_free(v0, t3)
 	mem = m.memory
 	t4 := int32(load32(mem, uint64(uint32(v0))+260))
@@ -7244,7 +7248,7 @@ l0:
 	t6 := int32(load32(mem, uint64(uint32(v0))+268))
 	m._rlk_free(v0, t6)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v0))+56676))
+	t7 := int32(load32(mem, uint64(uint32(v0))+56716))
 	m._rlk_free(v0, t7)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -7252,11 +7256,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(61578))])
+		t0 := int32(mem[uint32(v0+i32(61618))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+56688))
+		t1 := int32(load32(mem, uint64(uint32(v0))+56728))
 		if t1 != 0 {
 			return
 		}
@@ -7267,12 +7271,12 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(15433))])
+		t0 := int32(mem[uint32(v0+i32(15473))])
 		if t0 == 0 {
 			return
 		}
 		v0 = v0 + i32(-46144)
-		t1 := int32(load32(mem, uint64(uint32(v0))+61580))
+		t1 := int32(load32(mem, uint64(uint32(v0))+61620))
 		if t1 != 0 {
 			return
 		}
@@ -7280,27 +7284,27 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(61578))])
+		t3 := int32(mem[uint32(v0+i32(61618))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+61576])
+		t4 := int32(mem[uint64(uint32(v0))+61616])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+61616))
+			t5 := int32(load32(mem, uint64(uint32(v0))+61656))
 			v1 = t5
 			if v1 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint64(uint32(v0))+61620))
+			t6 := int32(load32(mem, uint64(uint32(v0))+61660))
 			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+61578] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+56688))
+		mem[uint64(uint32(v0))+61618] = byte(i32(1))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56728))
 		if t7 != 0 {
 			return
 		}
@@ -7312,7 +7316,7 @@ func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(61608))])
+		t0 := int32(mem[uint32(v0+i32(61648))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7356,8 +7360,8 @@ l1:
 	if v1|v2 != 0 {
 		return
 	}
-	mem[uint32(v0+i32(61577))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(368), v0+i32(61584))
+	mem[uint32(v0+i32(61617))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(368), v0+i32(61624))
 	m._rlk_cluster_stop(v0 + i32(272))
 	m._rlk_links_close(v0 + i32(46144))
 	m._uv_close(v0+i32(16), i32(27))
@@ -7370,7 +7374,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(61580)
+	v0 = v1 + i32(61620)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -7383,27 +7387,27 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(61578))])
+		t4 := int32(mem[uint32(v1+i32(61618))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+61576])
+		t5 := int32(mem[uint64(uint32(v1))+61616])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(61616))))
+			t6 := int32(load32(mem, uint32(v1+i32(61656))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(61620))))
+			t7 := int32(load32(mem, uint32(v1+i32(61660))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+61578] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+56688))
+		mem[uint64(uint32(v1))+61618] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+56728))
 		if t8 != 0 {
 			return
 		}
@@ -7413,16 +7417,16 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(61579))])
+		t0 := int32(m.memory[uint32(v0+i32(61619))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(61577))])
+		t1 := int32(m.memory[uint32(v0+i32(61617))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(272)
-		m.memory[uint64(uint32(v0))+61579] = byte(i32(1))
+		m.memory[uint64(uint32(v0))+61619] = byte(i32(1))
 		v2 = v0 + i32(46144)
 		_rlk_links_forked(v2)
 		m.memory[uint32(v0+i32(705))] = byte(i32(1))
@@ -7475,8 +7479,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+61577] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(61584))
+		m.memory[uint64(uint32(v0))+61617] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(61624))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(27))
@@ -7492,9 +7496,9 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(61578))])
+				t0 := int32(mem[uint32(v0+i32(61618))])
 				if t0 != 0 {
-					m.___assert_fail(i32(51674), i32(39349), i32(187), i32(33065))
+					m.___assert_fail(i32(52095), i32(39707), i32(187), i32(33319))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -7520,13 +7524,13 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+61576] = byte(i32(1))
+				mem[uint64(uint32(v0))+61616] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(61577))])
+				t5 := int32(mem[uint32(v0+i32(61617))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(61580))))
+				t6 := int32(load32(mem, uint32(v0+i32(61620))))
 				if t6 != 0 {
 					goto l5
 				}
@@ -7534,23 +7538,23 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+61578])
+				t8 := int32(mem[uint64(uint32(v0))+61618])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(61616))))
+					t9 := int32(load32(mem, uint32(v0+i32(61656))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(61620))))
+					t10 := int32(load32(mem, uint32(v0+i32(61660))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+61578] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+56688))
+				mem[uint64(uint32(v0))+61618] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+56728))
 				if t11 != 0 {
 					goto l5
 				}
@@ -7572,19 +7576,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(61620)), uint32(v2))
-			store32(mem, uint32(v0+i32(61616)), uint32(v1))
-			mem[uint64(uint32(v0))+61576] = byte(i32(1))
+			store32(mem, uint32(v0+i32(61660)), uint32(v2))
+			store32(mem, uint32(v0+i32(61656)), uint32(v1))
+			mem[uint64(uint32(v0))+61616] = byte(i32(1))
 			v1 = v0 + i32(272)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(61612)), uint32(i32(28)))
+			store32(mem, uint32(v0+i32(61652)), uint32(i32(28)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(368)
-			t16 := v0 + i32(61584)
+			t16 := v0 + i32(61624)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(288))))
 			v5 = v4 + t17*i64(1000)
@@ -7605,15 +7609,15 @@ func (m *Module) _on_grace(v0 int32, v1 int64) {
 	mem := m.memory
 	{
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-61296))))
-		t2 := v0 + i32(-61312)
+		t1 := int64(load32(mem, uint32(v0+i32(-61336))))
+		t2 := v0 + i32(-61352)
 		v2 = t1 * i64(1000)
 		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
 		v2 = t3 + v2
 		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v0+i32(-61584)+i32(368), v0, v2)
+		m._rlk_timer_set(v0+i32(-61624)+i32(368), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -7653,7 +7657,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v8 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t3 := int32(load32(mem, uint64(uint32(v0))+56672))
 		v9 = t3 + i32(1676)
 		v7 = i32(0)
 	l2:
@@ -7756,7 +7760,7 @@ l0:
 			l10:
 				t15 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t15))
-				t16 := m._rlk_error(v4, i32(-1), i32(31166), v5+i32(16))
+				t16 := m._rlk_error(v4, i32(-1), i32(31420), v5+i32(16))
 				mem = m.memory
 				v7 = t16
 				if v7 != 0 {
@@ -7781,7 +7785,7 @@ l0:
 						goto l14
 					}
 					v7 = i32(0)
-					t18 := m._strcspn(v8, i32(52252))
+					t18 := m._strcspn(v8, i32(52678))
 					mem = m.memory
 					mem[uint32(v8+t18)] = byte(i32(0))
 					t19 := m._rlk_credentials_file_read(v5+i32(688), v8)
@@ -7797,7 +7801,7 @@ l0:
 					v7 = t20
 					store32(mem, uint64(uint32(v5))+4, uint32(v13))
 					store32(mem, uint32(v5), uint32(v7))
-					t21 := m._rlk_error(v4, i32(-1), i32(18552), v5)
+					t21 := m._rlk_error(v4, i32(-1), i32(18759), v5)
 					mem = m.memory
 					v7 = t21
 				}
@@ -7821,7 +7825,7 @@ l0:
 		l8:
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(v9))
-			t23 := m._rlk_error(v4, i32(-1), i32(17304), v5+i32(32))
+			t23 := m._rlk_error(v4, i32(-1), i32(17428), v5+i32(32))
 			mem = m.memory
 			v7 = t23
 			if v7 == 0 {
@@ -7844,7 +7848,7 @@ l0:
 			v9 = i32(1676)
 		l19:
 			{
-				t25 := int32(load32(mem, uint64(uint32(v0))+56632))
+				t25 := int32(load32(mem, uint64(uint32(v0))+56672))
 				v6 = t25 + v9
 				t26 := int32(load32(mem, uint32(v6)))
 				v13 = t26
@@ -7873,7 +7877,7 @@ l0:
 				goto l20
 			}
 			v4 = v9 & i32(1)
-			t30 := int32(load32(mem, uint64(uint32(v0))+56632))
+			t30 := int32(load32(mem, uint64(uint32(v0))+56672))
 			v6 = t30
 			v8 = i32(0)
 			if v9 == i32(1) {
@@ -7938,10 +7942,10 @@ l0:
 			store32(mem, uint64(uint32(v6+v8*i32(6728)))+1676, uint32(v9))
 		}
 	l20:
-		t39 := int32(load32(mem, uint64(uint32(v0))+56676))
+		t39 := int32(load32(mem, uint64(uint32(v0))+56716))
 		m._rlk_free(v0, t39)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+56676, uint32(v11))
+		store32(mem, uint64(uint32(v0))+56716, uint32(v11))
 		v7 = i32(0)
 		v9 = i32(0)
 		{
@@ -7969,7 +7973,7 @@ l0:
 			v9 = p42
 		}
 	l27:
-		mem[uint32(v0+i32(56680))] = byte(v9)
+		mem[uint32(v0+i32(56720))] = byte(v9)
 	}
 l4:
 	m.___stack_pointer = v5 + i32(704)
@@ -7981,7 +7985,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(56680))])
+	t1 := int32(mem[uint32(v0+i32(56720))])
 	v6 = t1
 	{
 		{
@@ -8022,7 +8026,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+56632))
+						t5 := int32(load32(mem, uint64(uint32(v0))+56672))
 						v10 = t5
 						v11 = i32(0)
 					l9:
@@ -8043,7 +8047,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(52252))
+									t9 := m._strcspn(v8, i32(52678))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -8077,7 +8081,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+56676))
+					t16 := int32(load32(mem, uint64(uint32(v0))+56716))
 					if t16 != 0 {
 						goto l0
 					}
@@ -8103,7 +8107,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l2:
 		{
-			t20 := int32(load32(mem, uint64(uint32(v0))+56676))
+			t20 := int32(load32(mem, uint64(uint32(v0))+56716))
 			if t20 == 0 {
 				goto l11
 			}
@@ -8135,7 +8139,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(31166), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(31420), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -8161,9 +8165,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 				goto l15
 			}
 			v3 = v8 & i32(-4)
-			t27 := int32(load32(mem, uint64(uint32(v0))+56632))
+			t27 := int32(load32(mem, uint64(uint32(v0))+56672))
 			v7 = t27
-			t28 := int32(load32(mem, uint64(uint32(v0))+56676))
+			t28 := int32(load32(mem, uint64(uint32(v0))+56716))
 			v13 = t28
 			v11 = i32(0)
 			v8 = v2
@@ -8190,9 +8194,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			goto l10
 		}
 		v8 = v2 + v11<<2
-		t34 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t34 := int32(load32(mem, uint64(uint32(v0))+56672))
 		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+56676))
+		t35 := int32(load32(mem, uint64(uint32(v0))+56716))
 		v13 = t35
 	l17:
 		{
@@ -8212,7 +8216,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+61568))
+	t0 := int32(load32(mem, uint64(uint32(v0))+61608))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -8229,7 +8233,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+61568, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+61608, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -8295,11 +8299,11 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+61576])
+		t1 := int32(mem[uint64(uint32(v0))+61616])
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(38331)
+		return i32(38646)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -8337,9 +8341,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(29)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+61568))
+		t2 := int32(load32(mem, uint64(uint32(v0))+61608))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+61568, uint32(v4))
+		store32(mem, uint64(uint32(v0))+61608, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(272))
 		m._rlk_client_wake(v0)
 	}
@@ -8368,7 +8372,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 			goto l0
 		}
 		{
-			t1 := m._rlk_error_pattern_find(i32(52304), i32(31), v0)
+			t1 := m._rlk_error_pattern_find(i32(52736), i32(31), v0)
 			v1 = t1
 			if v1 == 0 {
 				goto l1
@@ -8417,7 +8421,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 			v5 = t4
 			store32(mem, uint32(v2), uint32(v6))
-			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(18778), v2)
+			_ = m._snprintf(v0+v5+i32(4), i32(1024)-v5, i32(19032), v2)
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v0)))
 			v5 = t6
@@ -8444,7 +8448,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 				if v3+i32(4224) != t10 {
 					goto l5
 				}
-				v3 = v3 + i32(-57240)
+				v3 = v3 + i32(-57280)
 				if v3 == 0 {
 					goto l5
 				}
@@ -8615,12 +8619,12 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v10))
 			store32(mem, uint64(uint32(v3))+16, uint32(v11))
 			t10 := v3
-			p9 := i32(52256)
+			p9 := i32(52682)
 			if v12 != 0 {
-				p9 = i32(52049)
+				p9 = i32(52475)
 			}
 			store32(mem, uint64(uint32(t10))+24, uint32(p9))
-			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17926), v3+i32(16))
+			_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(18133), v3+i32(16))
 			mem = m.memory
 			t12 := int32(load32(mem, uint32(v1)))
 			v4 = t12
@@ -8639,7 +8643,7 @@ func (m *Module) _add_nodes(v0, v1, v2 int32) {
 		mem = m.memory
 		v6 = t13
 		store32(mem, uint32(v3), uint32(v8))
-		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(37833), v3)
+		_ = m._snprintf(v7+v6, i32(1024)-v6, i32(38087), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -8744,7 +8748,7 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 			}
 			v8 = i32(0)
 			v7 = i32(24)
-			v6 = i32(58264)
+			v6 = i32(58304)
 		l14:
 			{
 				t13 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -8756,7 +8760,7 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 				}
 				{
 					{
-						v2 = v4 + i32(-57240)
+						v2 = v4 + i32(-57280)
 						if v2 == 0 {
 							goto l12
 						}
@@ -8796,11 +8800,11 @@ func (m *Module) _add_next_steps(v0, v1 int32) int32 {
 					if v7+i32(4224) != t22 {
 						goto l16
 					}
-					v6 = v7 + i32(-57240)
+					v6 = v7 + i32(-57280)
 					if v6 == 0 {
 						goto l16
 					}
-					t23 := int32(load32(mem, uint32(v6+(v5-v7)>>3+i32(58264))))
+					t23 := int32(load32(mem, uint32(v6+(v5-v7)>>3+i32(58304))))
 					t24 := m._add_next_step(v0, v9, t23)
 					mem = m.memory
 					return t24
@@ -8829,13 +8833,13 @@ func (m *Module) _add_next_step(v0, v1, v2 int32) int32 {
 		if v1 != 0 {
 			goto l0
 		}
-		v5 = i32(51984)
+		v5 = i32(52410)
 		goto l1
 	l0:
 		t3 := int32(m.memory[uint32(v1+v0+i32(3))])
-		p4 := i32(51984)
+		p4 := i32(52410)
 		if t3 == i32(46) {
-			p4 = i32(51985)
+			p4 = i32(52411)
 		}
 		v5 = p4
 	}
@@ -8852,7 +8856,7 @@ l1:
 		v6 = i32(0)
 		p6 := v5
 		if uint32(v4) > uint32(v1) {
-			p6 = i32(51971)
+			p6 = i32(52397)
 		}
 		v1 = p6
 		t7 := m._strlen(v1)
@@ -8862,7 +8866,7 @@ l1:
 		}
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(17972), v3)
+		_ = m._snprintf(v0+v4+i32(4), i32(1024)-v4, i32(18179), v3)
 		v6 = i32(1)
 	}
 l2:
@@ -8887,7 +8891,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+61576])
+		t4 := int32(mem[uint64(uint32(v0))+61616])
 		if t4 != 0 {
 			goto l0
 		}
@@ -8977,13 +8981,13 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(61516))))
+			t19 := int32(load32(mem, uint32(v0+i32(61556))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+61516, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(61528)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(61520)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+61556, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(61568)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(61560)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(244))))
 				v7 = t20
@@ -9010,7 +9014,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(61516))))
+				t24 := int32(load32(mem, uint32(v0+i32(61556))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -9039,9 +9043,9 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+61516, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(61528)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(61520)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+61556, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(61568)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(61560)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(244))))
 						v7 = t28
@@ -9067,18 +9071,18 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+61516))
+					t33 := int32(load32(mem, uint64(uint32(v0))+61556))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(61528))))
+				t34 := int64(load64(mem, uint32(v0+i32(61568))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(61528))))
+			t35 := int64(load64(mem, uint32(v0+i32(61568))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -9121,7 +9125,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+184))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+61520))
+							t42 := int64(load64(mem, uint64(uint32(v0))+61560))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -9177,7 +9181,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+61528, uint64(v12))
+			store64(mem, uint64(uint32(v0))+61568, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -9188,11 +9192,11 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+61576])
+		t53 := int32(mem[uint64(uint32(v0))+61616])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(368), v0+i32(61536), v2)
+		m._rlk_timer_set(v0+i32(368), v0+i32(61576), v2)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(128)
@@ -9200,14 +9204,14 @@ l0:
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(61564)), uint32(i32(30)))
+	store32(mem, uint32(v0+i32(61604)), uint32(i32(30)))
 	t0 := int32(load32(mem, uint32(v0+i32(244))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+61512] = byte(p2)
+	mem[uint64(uint32(t1))+61552] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -9220,8 +9224,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+61512] = byte(i32(1))
-		store64(mem, uint32(v0+i32(61528)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+61552] = byte(i32(1))
+		store64(mem, uint32(v0+i32(61568)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -9288,7 +9292,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(36675), i32(33256))
+			t9 := m._fopen(i32(36929), i32(33510))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
@@ -9306,7 +9310,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(42806), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(43234), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -9317,7 +9321,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(18780), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(19034), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -9346,51 +9350,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(17666), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(17790), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(37924), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(38178), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(11439)))
-		t25 := m._sprintf(v5, i32(42753), v1+i32(64))
+		t25 := m._sprintf(v5, i32(43178), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(48433))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(48895))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(37928)))
-		t27 := m._sprintf(v5, i32(42753), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(38182)))
+		t27 := m._sprintf(v5, i32(43178), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(48433))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(48895))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(29442)))
-		t29 := m._sprintf(v5, i32(42753), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(29696)))
+		t29 := m._sprintf(v5, i32(43178), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(48433))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(48895))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(18857)))
-		t31 := m._sprintf(v5, i32(42753), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(19111)))
+		t31 := m._sprintf(v5, i32(43178), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(48433))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(48895))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(56696)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(56736)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(17618), v1)
+		_ = m._sprintf(v5, i32(17742), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -9443,7 +9447,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+61576])
+		t4 := int32(mem[uint64(uint32(v0))+61616])
 		if t4 != 0 {
 			goto l2
 		}
@@ -9536,7 +9540,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+61576])
+		t5 := int32(mem[uint64(uint32(v0))+61616])
 		if t5 != 0 {
 			goto l4
 		}
@@ -9583,7 +9587,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(load32(mem, uint64(uint32(v0))+61568))
+		t0 := int32(load32(mem, uint64(uint32(v0))+61608))
 		if t0 != 0 {
 			return
 		}
@@ -9661,7 +9665,7 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 				goto l0
 			}
 			{
-				t2 := int32(load32(m.memory, uint64(uint32(v0))+61568))
+				t2 := int32(load32(m.memory, uint64(uint32(v0))+61608))
 				if t2 == 0 {
 					goto l1
 				}
@@ -9716,7 +9720,7 @@ l3:
 	store64(m.memory, uint64(uint32(v0))+104, uint64(i64(0)))
 	_ = m._uv_idle_start(v0+i32(88), i32(32))
 }
-func (m *Module) fn128(v0 int32) {
+func (m *Module) fn129(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
@@ -9732,7 +9736,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(61577))])
+		t1 := int32(mem[uint32(v0+i32(61617))])
 		if t1 != 0 {
 			return
 		}
@@ -10349,12 +10353,12 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								if v10 != 0 {
 									goto l7
 								}
-								v1 = i32(32280)
+								v1 = i32(32534)
 								goto l8
 							}
 						l4:
 							v9 = v9 + i32(1)
-							v1 = i32(32280)
+							v1 = i32(32534)
 							t8 := int32(load32(mem, uint32(v6)))
 							if t8 != i32(32) {
 								goto l8
@@ -10362,7 +10366,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					l6:
 						store32(mem, uint32(v5), uint32(i32(32)))
-						t9 := m._rlk_error(v4, i32(-1), i32(17585), v5)
+						t9 := m._rlk_error(v4, i32(-1), i32(17709), v5)
 						mem = m.memory
 						v1 = t9
 						goto l9
@@ -10434,7 +10438,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								l17:
 									store32(mem, uint64(uint32(v5))+32, uint32(v9))
 									store32(mem, uint64(uint32(v5))+36, uint32(v6+v10+i32(1408)))
-									t26 := m._rlk_error(v4, i32(-1), i32(17524), v5+i32(32))
+									t26 := m._rlk_error(v4, i32(-1), i32(17648), v5+i32(32))
 									mem = m.memory
 									v1 = t26
 									goto l16
@@ -10444,7 +10448,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(v5))+56, uint32(v6+v13*i32(1668)+i32(1408)))
 								store32(mem, uint64(uint32(v5))+52, uint32(v1))
 								store32(mem, uint64(uint32(v5))+48, uint32(v9))
-								t20 := m._rlk_error(v4, i32(-1), i32(36471), v5+i32(48))
+								t20 := m._rlk_error(v4, i32(-1), i32(36725), v5+i32(48))
 								mem = m.memory
 								v1 = t20
 								goto l16
@@ -10464,7 +10468,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l8:
 				store32(mem, uint64(uint32(v5))+20, uint32(v1))
 				store32(mem, uint64(uint32(v5))+16, uint32(v9))
-				t12 := m._rlk_error(v4, i32(-1), i32(18382), v5+i32(16))
+				t12 := m._rlk_error(v4, i32(-1), i32(18589), v5+i32(16))
 				mem = m.memory
 				v1 = t12
 				goto l9
@@ -10482,7 +10486,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 		l3:
-			v0 = i32(51013)
+			v0 = i32(51558)
 			t29 := int32(load32(mem, uint64(uint32(v6))+4))
 			if t29 == 0 {
 				goto l18
@@ -10547,7 +10551,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+56636))
+	t5 := int32(load32(mem, uint64(uint32(v0))+56676))
 	m._rlk_cluster_set_lists(v0+i32(272), t5, v2)
 	mem = m.memory
 	{
@@ -10555,8 +10559,8 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+56672, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(61496)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+0xdd88, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(61536)), uint32(i32(0)))
 		goto l3
 	}
 l2:
@@ -10566,7 +10570,7 @@ l2:
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56672))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(1416)
@@ -10580,8 +10584,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+56672, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(61496)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+0xdd88, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(61536)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -10591,11 +10595,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+56672))
+		t11 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+56672, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(56640))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+0xdd88, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(56680))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+336))
 		v5 = t13
 	}
@@ -10619,11 +10623,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+56672))
+		t16 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+56672, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(56640))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+0xdd88, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(56680))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+336))
 		v5 = t18
 	}
@@ -10639,8 +10643,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+56672, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(61496)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+0xdd88, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(61536)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(336))))
 		v2 = t0
@@ -10653,11 +10657,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+56672))
+			t2 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+56672, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(56640))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+0xdd88, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(56680))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+336))
 			v2 = t4
 		}
@@ -10681,11 +10685,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+56672))
+			t7 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+56672, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(56640))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+0xdd88, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(56680))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+336))
 			v2 = t9
 		}
@@ -10700,7 +10704,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+56672))
+		t0 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -10718,10 +10722,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(56643))])
-				t3 := int32(mem[uint32(v6+i32(56642))])
-				t4 := int32(mem[uint32(v6+i32(56641))])
-				t5 := int32(mem[uint32(v6+i32(56640))])
+				t2 := int32(mem[uint32(v6+i32(56683))])
+				t3 := int32(mem[uint32(v6+i32(56682))])
+				t4 := int32(mem[uint32(v6+i32(56681))])
+				t5 := int32(mem[uint32(v6+i32(56680))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -10732,7 +10736,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(56640)
+			v6 = v0 + i32(56680)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -10760,14 +10764,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(356)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(61496))))
+			t2 := int32(load32(mem, uint32(v0+i32(61536))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(360))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(61500))))
+			t4 := int32(load32(mem, uint32(v0+i32(61540))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -10779,7 +10783,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+56672))
+			t5 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -10799,10 +10803,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(56643))])
-				t8 := int32(mem[uint32(v8+i32(56642))])
-				t9 := int32(mem[uint32(v8+i32(56641))])
-				t10 := int32(mem[uint32(v8+i32(56640))])
+				t7 := int32(mem[uint32(v8+i32(56683))])
+				t8 := int32(mem[uint32(v8+i32(56682))])
+				t9 := int32(mem[uint32(v8+i32(56681))])
+				t10 := int32(mem[uint32(v8+i32(56680))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -10813,7 +10817,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(56640)
+			v8 = v0 + i32(56680)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -10826,9 +10830,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(61476)), uint32(v7))
-		store64(mem, uint32(v0+i32(61468)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(61464)), uint32(v10))
+		store32(mem, uint32(v0+i32(61516)), uint32(v7))
+		store64(mem, uint32(v0+i32(61508)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(61504)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(360))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -10851,10 +10855,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(56643))])
-			t15 := int32(mem[uint32(v8+i32(56642))])
-			t16 := int32(mem[uint32(v8+i32(56641))])
-			t17 := int32(mem[uint32(v8+i32(56640))])
+			t14 := int32(mem[uint32(v8+i32(56683))])
+			t15 := int32(mem[uint32(v8+i32(56682))])
+			t16 := int32(mem[uint32(v8+i32(56681))])
+			t17 := int32(mem[uint32(v8+i32(56680))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -10865,7 +10869,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(56640)
+		v8 = v0 + i32(56680)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -10877,13 +10881,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(61492)), uint32(v11))
-		store64(mem, uint32(v0+i32(61484)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(61532)), uint32(v11))
+		store64(mem, uint32(v0+i32(61524)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+356))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+61496, uint64(v15))
-		store32(mem, uint32(v0+i32(61480)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+61536, uint64(v15))
+		store32(mem, uint32(v0+i32(61520)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -10938,8 +10942,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(61468)), uint32(v11))
-	t25 := v0 + i32(61472)
+	store32(mem, uint32(v0+i32(61508)), uint32(v11))
+	t25 := v0 + i32(61512)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -10949,8 +10953,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(61484)), uint32(t26))
-		t27 := v0 + i32(61488)
+		store32(mem, uint32(v0+i32(61524)), uint32(t26))
+		t27 := v0 + i32(61528)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -10984,7 +10988,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(61464)
+	return v0 + i32(61504)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -10994,7 +10998,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58840), v0)
+		t1 := m._clock_gettime(i32(59448), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11023,7 +11027,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58840), v1)
+		t1 := m._clock_gettime(i32(59448), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11044,7 +11048,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(58836), v1)
+		t1 := m._clock_gettime(i32(59444), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -11068,36 +11072,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+57232))
+			t1 := int32(load32(mem, uint64(uint32(v0))+57272))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(56720), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(56760), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(56696)
+		v4 = v0 + i32(56736)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+57232, uint32(v3))
-		_ = m._clock_gettime(i32(58836), v2)
+		store32(mem, uint64(uint32(t3))+57272, uint32(v3))
+		_ = m._clock_gettime(i32(59444), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(56720)
+		v3 = v0 + v3 + i32(56760)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+0xdd88))
+			t6 := int64(load64(mem, uint64(uint32(v0))+56752))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+0xdd88, uint64(v5))
-			m._rlk_asked_write(v0+i32(56706), v5)
+			store64(mem, uint64(uint32(v0))+56752, uint64(v5))
+			m._rlk_asked_write(v0+i32(0xddaa), v5)
 			mem = m.memory
 		}
 	l2:
@@ -11107,52 +11111,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(52672))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(52672))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(52672))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(52672))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(52672))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(52672))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(52672))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(52672))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(52672))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(52672))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(52672))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(52672))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(52672))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(52672))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(52672))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(53104))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(52672))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(53104))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -11169,27 +11173,27 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_link_connect(t0 + v1*i32(6728))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_link_disconnect(t0 + v1*i32(6728))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_liveness_begin(t0 + v1*i32(6728))
 }
 func (m *Module) _recheck_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_recheck_begin(t0 + v1*i32(6728))
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_subscriber_open(t0 + v1*i32(6728))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+56632))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+56672))
 	m._rlk_link_send(t0+v1*i32(6728), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
@@ -11308,7 +11312,7 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 	}
 l1:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v3))+56672))
+		t5 := int32(load32(mem, uint64(uint32(v3))+0xdd88))
 		if t5 != 0 {
 			goto l2
 		}
@@ -11317,8 +11321,8 @@ l1:
 		goto l3
 	}
 l2:
-	v8 = i32(56640)
-	v9 = i32(58264)
+	v8 = i32(56680)
+	v9 = i32(58304)
 	v10 = i32(0)
 	v6 = i32(0)
 l8:
@@ -11335,17 +11339,17 @@ l8:
 		v15 = t9
 		t10 := int64(load64(mem, uint32(v7+i32(368))))
 		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v3))+56632))
+		t11 := int32(load32(mem, uint64(uint32(v3))+56672))
 		v16 = t11
 		v17 = v3 + v10
-		v18 = v17 + i32(57264)
-		store32(mem, uint32(v18), uint32(i32(52256)))
-		v19 = v17 + i32(57256)
+		v18 = v17 + i32(57304)
+		store32(mem, uint32(v18), uint32(i32(52682)))
+		v19 = v17 + i32(57296)
 		store64(mem, uint32(v19), uint64(v4))
-		store32(mem, uint32(v17+i32(57248)), uint32(v15))
-		v15 = v17 + i32(57244)
+		store32(mem, uint32(v17+i32(57288)), uint32(v15))
+		v15 = v17 + i32(57284)
 		store32(mem, uint32(v15), uint32(v13))
-		store32(mem, uint32(v17+i32(57240)), uint32(v16+v11*i32(6728)+i32(1404)))
+		store32(mem, uint32(v17+i32(57280)), uint32(v16+v11*i32(6728)+i32(1404)))
 		v17 = v3 + v9
 		store32(mem, uint32(v17), uint32(i32(0)))
 		{
@@ -11356,7 +11360,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(30907)
+				v13 = i32(31161)
 				goto l5
 			}
 		l4:
@@ -11391,7 +11395,7 @@ l8:
 			if v17 != i32(5) {
 				goto l7
 			}
-			m._rlk_short_ttl_explain(v0, v8+i32(-56640))
+			m._rlk_short_ttl_explain(v0, v8+i32(-56680))
 			mem = m.memory
 			t23 := int32(mem[uint32(v12)])
 			v17 = t23
@@ -11404,9 +11408,9 @@ l8:
 			p24 = 1
 		}
 		v6 = i32_shl(p24, v11) | v6
-		v17 = v8 + i32(-56639)
+		v17 = v8 + i32(-56679)
 		v8 = v8 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+56672))
+		t25 := int32(load32(mem, uint64(uint32(v3))+0xdd88))
 		t26 := v17
 		v7 = t25
 		if uint32(t26) < uint32(v7) {
@@ -11450,7 +11454,7 @@ l9:
 	v22 = t37
 	v17 = i32(0)
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(57240)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(57280)))
 	store32(mem, uint64(uint32(v1))+12, uint32(v4))
 	store32(mem, uint64(uint32(v1))+16, uint32(v8))
 	t38 := int64(uint64(v21) / uint64(i64(1000)))
@@ -11463,9 +11467,9 @@ l9:
 	store32(mem, uint64(uint32(v1))+64, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+68, uint64(v22))
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(58264)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(58304)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(51340)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(51372)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v7))
 	t41 := v1
@@ -11475,8 +11479,8 @@ l9:
 	}
 	store32(mem, uint64(uint32(t41))+76, uint32(p40))
 	{
-		t42 := int32(load32(mem, uint32(v3+i32(56624))))
-		t43 := int32(load32(mem, uint32(v3+i32(56620))))
+		t42 := int32(load32(mem, uint32(v3+i32(56664))))
+		t43 := int32(load32(mem, uint32(v3+i32(56660))))
 		v8 = t43
 		if t42|v8 == 0 {
 			goto l10
@@ -11484,7 +11488,7 @@ l9:
 		t44 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t44))
-		t45 := int32(load32(mem, uint64(uint32(v3))+56624))
+		t45 := int32(load32(mem, uint64(uint32(v3))+56664))
 		t46 := m._rlk_nodes_shown(v3, t45)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t46))
@@ -11492,7 +11496,7 @@ l9:
 l10:
 	v8 = v1 + i32(4)
 	t47 := int32(load32(mem, uint32(v0+i32(164))))
-	store32(mem, uint32(v3+i32(61504)), uint32(t47))
+	store32(mem, uint32(v3+i32(61544)), uint32(t47))
 	{
 		t48 := int32(load32(mem, uint32(v0+i32(336))))
 		v7 = t48
@@ -11525,7 +11529,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(32)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v1))+56632))
+	t1 := int32(load32(mem, uint64(uint32(v1))+56672))
 	v6 = v2 * i32(6728)
 	v7 = t1 + v6
 	switch v3 + i32(-4) {
@@ -11599,7 +11603,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		store32(mem, uint32(v0), uint32(v2))
 		goto l6
 	case 1:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(35086)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(35340)))
 		store32(mem, uint32(v0), uint32(i32(9)))
 		goto l6
 	case 3:
@@ -11615,7 +11619,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t21 := m._rlk_early_obstacle(v7, v8)
 		mem = m.memory
 		v10 = t21
-		t22 := int32(load32(mem, uint64(uint32(v1))+56632))
+		t22 := int32(load32(mem, uint64(uint32(v1))+56672))
 		v7 = t22 + v6
 		t23 := int64(load64(mem, uint32(v7+i32(5144))))
 		t24 := int64(load32(mem, uint32(v1+i32(280))))
@@ -11649,18 +11653,18 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 				goto l9
 			}
 			v3 = i32(53)
-			v6 = i32(30795)
+			v6 = i32(31049)
 			goto l10
 		}
 	l9:
-		v7 = i32(48633)
+		v7 = i32(49178)
 		v3 = i32(54)
-		v6 = i32(30822)
+		v6 = i32(31076)
 		switch v10 + i32(-1) {
 		case 0:
 			goto l11
 		case 1:
-			v7 = i32(35779)
+			v7 = i32(36033)
 			v3 = i32(55)
 			goto l11
 		default:
@@ -11671,14 +11675,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v3 = p35
 		}
 	l10:
-		v7 = i32(52256)
+		v7 = i32(52682)
 	l11:
 		store32(mem, uint32(v5+i32(16)), uint32(v7))
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		t37 := v5
-		p36 := i32(51933)
+		p36 := i32(52359)
 		if v4 != 0 {
-			p36 = i32(52256)
+			p36 = i32(52682)
 		}
 		store32(mem, uint32(t37), uint32(p36))
 		t38 := v5
@@ -11689,14 +11693,14 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 		t40 := int64(uint64(p39) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(t38))+8, uint64(t40+i64(1)))
-		v1 = v1 + v2*i32(96) + i32(58392)
-		_ = m._snprintf(v1, i32(96), i32(17977), v5)
+		v1 = v1 + v2*i32(96) + i32(58432)
+		_ = m._snprintf(v1, i32(96), i32(18184), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+4, uint32(v1))
 		store32(mem, uint32(v0), uint32(v3))
 		goto l6
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(52682)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 l6:
@@ -11707,13 +11711,13 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0+i32(360))))
 	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+56672))
+	t1 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 	v3 = t1
 	v4 = i32(0)
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(58264)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(58304)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(51340)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(51372)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
@@ -11723,7 +11727,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(57240)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(57280)))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v3))
 	t3 := v1
@@ -11733,8 +11737,8 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t4 := int32(load32(mem, uint32(v0+i32(56624))))
-		t5 := int32(load32(mem, uint32(v0+i32(56620))))
+		t4 := int32(load32(mem, uint32(v0+i32(56664))))
+		t5 := int32(load32(mem, uint32(v0+i32(56660))))
 		v2 = t5
 		if t4|v2 == 0 {
 			goto l0
@@ -11742,7 +11746,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 		t6 := m._rlk_nodes_shown(v0, v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t6))
-		t7 := int32(load32(mem, uint64(uint32(v0))+56624))
+		t7 := int32(load32(mem, uint64(uint32(v0))+56664))
 		t8 := m._rlk_nodes_shown(v0, t7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t8))
@@ -11754,21 +11758,21 @@ l0:
 	if v3 == 0 {
 		goto l1
 	}
-	v3 = i32(56640)
+	v3 = i32(56680)
 	v6 = i32(0)
 	v4 = i32(0)
 l2:
 	{
 		t10 := int32(mem[uint32(v0+v3)])
 		v2 = t10
-		t11 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t11 := int32(load32(mem, uint64(uint32(v0))+56672))
 		v7 = t11
 		v8 = v0 + v6
-		store32(mem, uint32(v8+i32(57264)), uint32(i32(0)))
-		store64(mem, uint32(v8+i32(57256)), uint64(i64(-1)))
-		v9 = v8 + i32(57244)
+		store32(mem, uint32(v8+i32(57304)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(57296)), uint64(i64(-1)))
+		v9 = v8 + i32(57284)
 		store64(mem, uint32(v9), uint64(i64(0)))
-		v8 = v8 + i32(57240)
+		v8 = v8 + i32(57280)
 		store32(mem, uint32(v8), uint32(v7+v2*i32(6728)+i32(1404)))
 		t12 := m._rlk_clock_us()
 		mem = m.memory
@@ -11781,7 +11785,7 @@ l2:
 		}
 		v4 = i32_shl(p14, v2) | v4
 		v6 = v6 + i32(32)
-		v2 = v3 + i32(-56639)
+		v2 = v3 + i32(-56679)
 		v3 = v3 + i32(1)
 		t15 := int32(load32(mem, uint32(v1)))
 		if uint32(v2) < uint32(t15) {
@@ -11852,7 +11856,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(57240)
+		v6 = v0 + i32(57280)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -11907,10 +11911,10 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v2))+12, uint64(i64(0)))
 	store64(mem, uint32(v2), uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+56, uint64(i64(-1)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(58264)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(61464)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(58304)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(61504)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(57240)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(57280)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
@@ -11921,7 +11925,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(58392)
+		v4 = v0 + i32(58432)
 		v5 = v0 + i32(888)
 		v6 = i32(5144)
 		v7 = v3 + i32(16)
@@ -11942,14 +11946,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				mem = m.memory
 				v11 = t5
 				v12 = v0 + v9<<5
-				v13 = v12 + i32(57264)
+				v13 = v12 + i32(57304)
 				store32(mem, uint32(v13), uint32(i32(0)))
-				v14 = v12 + i32(57256)
+				v14 = v12 + i32(57296)
 				store64(mem, uint32(v14), uint64(i64(-1)))
-				v15 = v12 + i32(57244)
+				v15 = v12 + i32(57284)
 				store64(mem, uint32(v15), uint64(i64(0)))
-				v12 = v12 + i32(57240)
-				t6 := int32(load32(mem, uint64(uint32(v0))+56632))
+				v12 = v12 + i32(57280)
+				t6 := int32(load32(mem, uint64(uint32(v0))+56672))
 				store32(mem, uint32(v12), uint32(t6+v6+i32(-3740)))
 				t7 := m._rlk_clock_us()
 				mem = m.memory
@@ -11984,7 +11988,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v16 = p10
 				t11 := int64(uint64(v16) / uint64(i64(1000)))
 				store64(mem, uint32(t9), uint64(t11+i64(1)))
-				t12 := int32(load32(mem, uint64(uint32(v0))+56632))
+				t12 := int32(load32(mem, uint64(uint32(v0))+56672))
 				v12 = t12 + v6
 				t13 := int64(load64(mem, uint32(v12)))
 				v17 = t13
@@ -11998,13 +12002,13 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				v10 = t17
 				t18 := int64(load64(mem, uint32(v5)))
 				v11 = t18
-				store32(mem, uint32(v7), uint32(i32(52256)))
+				store32(mem, uint32(v7), uint32(i32(52682)))
 				t19 := int64(uint64(v16) / uint64(i64(1000000)))
 				store64(mem, uint64(uint32(v3))+8, uint64(t19+i64(1)))
 				t21 := v3
-				p20 := i32(30795)
+				p20 := i32(31049)
 				if v12 != 0 {
-					p20 = i32(30822)
+					p20 = i32(31076)
 				}
 				store32(mem, uint64(uint32(t21))+4, uint32(p20))
 				t22 := int64(uint64(v19*v10+i64(999)) / uint64(i64(1000)))
@@ -12027,15 +12031,15 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 					p28 = 1
 				}
 				v15 = p28
-				p29 := i32(51933)
+				p29 := i32(52359)
 				if v15 != 0 {
-					p29 = i32(52256)
+					p29 = i32(52682)
 				}
 				store32(mem, uint32(t23), uint32(p29))
-				_ = m._snprintf(v4, i32(96), i32(17977), v3)
+				_ = m._snprintf(v4, i32(96), i32(18184), v3)
 				mem = m.memory
 				store32(mem, uint32(v13), uint32(v4))
-				t32 := v0 + v9<<2 + i32(58264)
+				t32 := v0 + v9<<2 + i32(58304)
 				p31 := i32(52)
 				if v15 != 0 {
 					p31 = i32(51)
@@ -12327,8 +12331,8 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v7 = i32(57256)
-		v4 = i32(56640)
+		v7 = i32(57296)
+		v4 = i32(56680)
 		var p10 int32
 		if v1 != i32(-5) {
 			p10 = 1
@@ -12341,7 +12345,7 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 					goto l1
 				}
 				t11 := int32(load32(mem, uint64(uint32(v2))+8))
-				t12 := int32(load32(mem, uint32(t11+v7+i32(-57252))))
+				t12 := int32(load32(mem, uint32(t11+v7+i32(-57292))))
 				if t12 != i32(2) {
 					goto l1
 				}
@@ -12374,16 +12378,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			mem = m.memory
 			{
 				t23 := int32(load32(mem, uint64(uint32(v2))+8))
-				t24 := int32(load32(mem, uint32(t23+v7+i32(-57252))))
+				t24 := int32(load32(mem, uint32(t23+v7+i32(-57292))))
 				if t24 != i32(5) {
 					goto l2
 				}
-				m._rlk_short_ttl_explain(v0, v4+i32(-56640))
+				m._rlk_short_ttl_explain(v0, v4+i32(-56680))
 				mem = m.memory
 			}
 		l2:
 			v7 = v7 + i32(32)
-			v1 = v4 + i32(-56639)
+			v1 = v4 + i32(-56679)
 			v4 = v4 + i32(1)
 			t25 := int32(load32(mem, uint32(v2)))
 			if uint32(v1) < uint32(t25) {
@@ -12714,9 +12718,140 @@ func (m *Module) _rlk_wait_end(v0 int32) {
 	}
 }
 func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
+	var v1, v2, v3 int32
+	var v4 int64
+	v1 = v0 + i32(272)
 	t0 := m._rlk_client_refusal(v0)
-	t1 := m._rlk_changes_look(v0+i32(272), t0)
-	return t1
+	t1 := m._rlk_changes_look(v1, t0)
+	v2 = t1
+	mem := m.memory
+	{
+		t2 := int32(load32(mem, uint32(v0+i32(464))))
+		v3 = t2
+		if v3 == 0 {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint32(v0+i32(276))))
+		t4 := int32(load32(mem, uint64(uint32(v0))+272))
+		t5 := int32(load32(mem, uint32(t4)))
+		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+		mem = m.memory
+		v4 = t6
+		{
+			t7 := int64(load64(mem, uint64(uint32(v3))+56))
+			if t7 == 0 {
+				goto l1
+			}
+			t8 := m._needs_lost_nodes(v1, v3)
+			mem = m.memory
+			if t8 != 0 {
+				goto l2
+			}
+		}
+	l1:
+		store64(mem, uint64(uint32(v3))+56, uint64(v4+i64(3000000)))
+		return v2
+	l2:
+		t9 := int64(load64(mem, uint64(uint32(v3))+56))
+		if uint64(v4) < uint64(t9) {
+			goto l0
+		}
+		v4 = i64(-0x340d631b7bdddcdb)
+		v3 = i32(-156)
+	l4:
+		{
+			t10 := int64(mem[uint32(v3+i32(53292))])
+			v4 = (v4 ^ t10) * i64(0x100000001b3)
+			if v3 == 0 {
+				goto l3
+			}
+			t11 := int64(mem[uint32(v3+i32(53293))])
+			t12 := int64(mem[uint32(v3+i32(53294))])
+			t13 := int64(mem[uint32(v3+i32(53295))])
+			v4 = (((v4^t11)*i64(0x100000001b3)^t12)*i64(0x100000001b3) ^ t13) * i64(0x100000001b3)
+			v3 = v3 + i32(4)
+			goto l4
+		}
+	l3:
+		m._rlk_warn_once(v0+i32(46144), v4|i64(1), i32(53136), i32(157))
+	}
+l0:
+	return v2
+}
+func (m *Module) _needs_lost_nodes(v0, v1 int32) int32 {
+	var v2 int64
+	var v3, v4, v5 int32
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v0))+4))
+	t1 := int32(load32(mem, uint32(v0)))
+	t2 := int32(load32(mem, uint32(t1)))
+	t3 := m.t0[uint(t2)].(func(int32) int64)(t0)
+	mem = m.memory
+	v2 = t3
+	{
+		t4 := int32(load32(mem, uint64(uint32(v0))+64))
+		if t4 != 0 {
+			goto l0
+		}
+		v3 = i32(0)
+		goto l1
+	}
+l0:
+	v4 = i32(0)
+	v3 = i32(0)
+	v5 = i32(0)
+l2:
+	{
+		t5 := int32(load32(mem, uint64(uint32(v0))+60))
+		t6 := m._rlk_node_refusal(t5+v4, i32(0), v2)
+		mem = m.memory
+		var p7 int32
+		if t6&i32(-3) == i32(9) {
+			p7 = 1
+		}
+		v3 = i32_shl(p7, v5) | v3
+		v4 = v4 + i32(1416)
+		v5 = v5 + i32(1)
+		t8 := int32(load32(mem, uint64(uint32(v0))+64))
+		if uint32(v5) < uint32(t8) {
+			goto l2
+		}
+	}
+l1:
+	v4 = i32(1)
+	{
+		t9 := int32(load32(mem, uint64(uint32(v1))+36))
+		t10 := int32(load32(mem, uint32(v0+i32(76))))
+		t11 := int32(load32(mem, uint64(uint32(v0))+72))
+		v0 = (t10|t11)&v3 ^ i32(-1)
+		v5 = t9 & v0
+		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+		t12 := int32(mem[uint32(v1+i32(44))])
+		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) < uint32(t12) {
+			goto l3
+		}
+		{
+			t13 := int32(load32(mem, uint32(v1+i32(40))))
+			v4 = t13
+			if v4 != 0 {
+				goto l4
+			}
+			return i32(0)
+		}
+	l4:
+		v4 = v4 & v0
+		v4 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+		v4 = int32(uint32(v4)>>2)&i32(0x33333333) + v4&i32(0x33333333)
+		t14 := int32(mem[uint32(v1+i32(45))])
+		var p15 int32
+		if uint32(int32(uint32((int32(uint32(v4)>>4)+v4)&i32(252645135)*i32(16843009))>>24)) < uint32(t14) {
+			p15 = 1
+		}
+		v4 = p15
+	}
+l3:
+	return v4
 }
 func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
@@ -12730,7 +12865,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 		if v5 == 0 {
 			goto l0
 		}
-		t2 := int32(load32(m.memory, uint32(v5+i32(60))))
+		t2 := int32(load32(m.memory, uint64(uint32(v5))+68))
 		if t2 != v1 {
 			goto l0
 		}
@@ -12739,15 +12874,23 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		{
-			t4 := m._rlk_change_obstacle(v0+i32(272), v5)
+			v1 = v0 + i32(272)
+			t4 := m._rlk_change_obstacle(v1, v5)
 			switch t4 + i32(-1) {
 			default:
 				goto l0
 			case 0:
-				_ = m._rlk_error(v2, i32(-5), i32(16456), i32(0))
-				t6 := int32(load32(m.memory, uint32(v5+i32(40))))
-				t7 := int32(load32(m.memory, uint64(uint32(v5))+36))
-				m._rlk_report_set(v0, t6|t7, v3+i32(8))
+				t5 := m._needs_lost_nodes(v1, v5)
+				t7 := v3
+				p6 := i32(52682)
+				if t5 != 0 {
+					p6 = i32(49069)
+				}
+				store32(m.memory, uint32(t7), uint32(p6))
+				_ = m._rlk_error(v2, i32(-5), i32(17914), v3)
+				t9 := int32(load32(m.memory, uint32(v5+i32(40))))
+				t10 := int32(load32(m.memory, uint64(uint32(v5))+36))
+				m._rlk_report_set(v0, t9|t10, v3+i32(8))
 				m._rlk_explain_nodes(v2, v3+i32(8))
 				if v2 == 0 {
 					goto l3
@@ -12755,11 +12898,11 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(38077), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(38392), i32(0))
 			}
 		}
 	l3:
-		store64(m.memory, uint64(uint32(v5))+56, uint64(i64(0)))
+		store64(m.memory, uint32(v5+i32(64)), uint64(i64(0)))
 		v4 = i32(1)
 	}
 l0:
@@ -12774,7 +12917,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := m._rlk_calloc(v0, i32(64))
+			t1 := m._rlk_calloc(v0, i32(72))
 			mem = m.memory
 			v8 = t1
 			if v8 != 0 {
@@ -12787,8 +12930,9 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 		}
 	l0:
 		store64(mem, uint32(v8), uint64(i64(0)))
-		store32(mem, uint64(uint32(v8))+60, uint32(v5))
-		store32(mem, uint64(uint32(v8))+56, uint32(v4))
+		store32(mem, uint64(uint32(v8))+68, uint32(v5))
+		store32(mem, uint64(uint32(v8))+64, uint32(v4))
+		store64(mem, uint64(uint32(v8))+56, uint64(i64(0)))
 		store32(mem, uint64(uint32(v8))+52, uint32(i32(48)))
 		store32(mem, uint32(v8+i32(48)), uint32(i32(0)))
 		store64(mem, uint32(v8+i32(40)), uint64(i64(0)))
@@ -12831,7 +12975,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l5:
 					{
-						t9 := int32(load32(mem, uint64(uint32(v0))+56632))
+						t9 := int32(load32(mem, uint64(uint32(v0))+56672))
 						t10 := m._rlk_url_same(t9+v2, v11)
 						mem = m.memory
 						t11 := int32(load32(mem, uint32(v4)))
@@ -12877,7 +13021,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = t19
 					goto l10
 				case 1:
-					t20 := m._rlk_error(v6, i32(-1), i32(51049), i32(0))
+					t20 := m._rlk_error(v6, i32(-1), i32(16456), i32(0))
 					mem = m.memory
 					v1 = t20
 				}
@@ -12910,7 +13054,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l14:
 				{
-					t24 := int32(load32(mem, uint64(uint32(v0))+56632))
+					t24 := int32(load32(mem, uint64(uint32(v0))+56672))
 					v11 = t24
 					t25 := int32(load32(mem, uint32(v1)))
 					v5 = t25
@@ -12968,14 +13112,14 @@ func (m *Module) _on_over(v0, v1, v2 int32) {
 l0:
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(v1))+56))
+		t1 := int32(load32(mem, uint32(v1+i32(64))))
 		if t1 == 0 {
 			goto l1
 		}
 		m._rlk_report_nodes(v0, v3+i32(8))
 		mem = m.memory
-		t2 := int32(load32(mem, uint32(v1+i32(60))))
-		t3 := int32(load32(mem, uint64(uint32(v1))+56))
+		t2 := int32(load32(mem, uint64(uint32(v1))+68))
+		t3 := int32(load32(mem, uint64(uint32(v1))+64))
 		m.t0[uint(t3)].(func(int32, int32, int32, int32))(v0, v2, v3+i32(8), t2)
 	}
 l1:
@@ -13072,7 +13216,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v3 = t1
-	t2 := int32(mem[uint32(v3+v1+i32(56640))])
+	t2 := int32(mem[uint32(v3+v1+i32(56680))])
 	t3 := v3
 	v4 = t2
 	t4 := int32(load32(mem, uint32(t3+v4*i32(1416)+i32(1128))))
@@ -13113,10 +13257,10 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(39541)))
+			store32(mem, uint32(v2), uint32(i32(39899)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
-			v0 = v3 + v4*i32(96) + i32(58392)
+			v0 = v3 + v4*i32(96) + i32(58432)
 			_ = m._snprintf(v0, i32(96), i32(15858), v2)
 			mem = m.memory
 			goto l3
@@ -13137,13 +13281,13 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(17671)))
-		v0 = v3 + v4*i32(96) + i32(58392)
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(17795)))
+		v0 = v3 + v4*i32(96) + i32(58432)
 		_ = m._snprintf(v0, i32(96), i32(15858), v2+i32(16))
 		mem = m.memory
 	}
 l3:
-	v3 = v3 + i32(57240)
+	v3 = v3 + i32(57280)
 	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
 	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
 l2:
@@ -13167,7 +13311,7 @@ func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
 		if v4 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v0+i32(61504))))
+		t3 := int32(load32(mem, uint32(v0+i32(61544))))
 		v5 = t3
 		v6 = int64(uint32(v5))
 		v7 = v6 * i64(1000)
@@ -13186,7 +13330,7 @@ func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
 			p8 = i64(0)
 		}
 		v6 = p8
-		v9 = v0 + i32(56640)
+		v9 = v0 + i32(56680)
 		t9 := int32(load32(mem, uint64(uint32(v1))+8))
 		v1 = t9 + i32(8)
 	l3:
@@ -13225,7 +13369,7 @@ func (m *Module) _rlk_short_ttl_append(v0, v1, v2 int32) {
 		t16 := int32(uint32(v10) / uint32(i32(1000)))
 		store32(mem, uint64(uint32(v3))+4, uint32(t16))
 		store32(mem, uint32(v3), uint32(v2+i32(4)))
-		_ = m._rlk_error(v2, v1, i32(18401), v3)
+		_ = m._rlk_error(v2, v1, i32(18608), v3)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(16)
@@ -13409,13 +13553,13 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+56672))
+		t1 := int32(load32(mem, uint64(uint32(v0))+0xdd88))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+56632))
+		t2 := int32(load32(mem, uint64(uint32(v0))+56672))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(56640))])
+		t3 := int32(mem[uint32(v0+v1+i32(56680))])
 		t4 := v0
 		v1 = t3
 		v0 = t4 + v1*i32(1416)
@@ -13546,145 +13690,145 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(31508)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(47885)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(31508)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(31762)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(48317)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(31762)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(29505)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(52074), v4+i32(320))
+		m._put(v4+i32(480), i32(52500), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31508), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31762), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(31523)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(48143)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(31523)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(31777)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(48575)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(31777)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(29505)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(52074), v4+i32(304))
+		m._put(v4+i32(480), i32(52500), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31523), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31777), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(29251)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(31624)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(47787)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(31624)))
-		m._put(v4+i32(480), i32(52074), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(29505)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(31878)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(48219)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(31878)))
+		m._put(v4+i32(480), i32(52500), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(37859), t6)
+		m._line(v4+i32(480), i32(31878), i32(0), i32(30376), i32(38113), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(31041), t7)
+		m._line(v4+i32(480), i32(31878), i32(0), i32(30376), i32(31295), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(31624), i32(0), i32(30122), i32(32939), t8)
+		m._line(v4+i32(480), i32(31878), i32(0), i32(30376), i32(33193), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(29251)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(31536)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(0xbbb9)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(31536)))
-		m._put(v4+i32(480), i32(52074), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(29505)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(31790)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(48489)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(31790)))
+		m._put(v4+i32(480), i32(52500), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(12278), t9)
+		m._line(v4+i32(480), i32(31790), i32(0), i32(10624), i32(12278), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(34928), t10)
+		m._line(v4+i32(480), i32(31790), i32(0), i32(10624), i32(35182), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(31536), i32(0), i32(10624), i32(16436), t11)
+		m._line(v4+i32(480), i32(31790), i32(0), i32(10624), i32(16436), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(31726)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(48007)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(31726)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(31980)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(48439)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(31980)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(29505)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(52074), v4+i32(256))
+		m._put(v4+i32(480), i32(52500), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31726), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31980), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(31710)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(47576)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(31710)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(31964)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(48008)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(31964)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(29505)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(52074), v4+i32(240))
+		m._put(v4+i32(480), i32(52500), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31710), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31964), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(29251)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(31609)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(47914)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(31609)))
-		m._put(v4+i32(480), i32(52074), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(29505)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(31863)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(48346)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(31863)))
+		m._put(v4+i32(480), i32(52500), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(31609), i32(0), i32(35078), i32(31821), t14)
+		m._line(v4+i32(480), i32(31863), i32(0), i32(35332), i32(32075), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(31609), i32(0), i32(35078), i32(38457), t15)
+		m._line(v4+i32(480), i32(31863), i32(0), i32(35332), i32(38772), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(31652)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(48126)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(31652)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(31906)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(48558)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(31906)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(29505)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(52074), v4+i32(208))
+		m._put(v4+i32(480), i32(52500), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31652), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31906), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(31639)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(47848)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(31639)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(29251)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(31893)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(48280)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(31893)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(29505)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(52074), v4+i32(192))
+		m._put(v4+i32(480), i32(52500), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(31639), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(31893), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+176, uint32(i32(16183)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(47641)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(48073)))
 		store32(mem, uint64(uint32(v4))+184, uint32(i32(16183)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(36100)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(52074), v4+i32(176))
+		m._put(v4+i32(480), i32(52500), v4+i32(176))
 		mem = m.memory
 		m._line(v4+i32(480), i32(16183), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(37853)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(48103)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(37853)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(38107)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(48535)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(38107)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(36100)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(52074), v4+i32(160))
+		m._put(v4+i32(480), i32(52500), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37853), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(38107), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(32223)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(47440)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(32223)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(32477)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(0xbb00)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(32477)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(36100)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(52074), v4+i32(144))
+		m._put(v4+i32(480), i32(52500), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(32223), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(32477), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+128, uint32(i32(15154)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(48202)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(48634)))
 		store32(mem, uint64(uint32(v4))+136, uint32(i32(15154)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(35846)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(36100)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(52074), v4+i32(128))
+		m._put(v4+i32(480), i32(52500), v4+i32(128))
 		mem = m.memory
 		m._line(v4+i32(480), i32(15154), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
@@ -13694,11 +13838,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(29792)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(47498)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(29792)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(35846)))
-		m._put(v4+i32(480), i32(52074), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(30046)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(47930)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(30046)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(36100)))
+		m._put(v4+i32(480), i32(52500), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -13724,7 +13868,7 @@ l0:
 				v6 = t27
 				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(56640))])
+					t28 := int32(mem[uint32(v0+v2+i32(56680))])
 					v8 = v0 + t28*i32(1416)
 					v9 = v8 + i32(832)
 					t29 := m._rlk_node_state_of(v9)
@@ -13754,7 +13898,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(29792), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(30046), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -13764,11 +13908,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(35846)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(32792)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(47681)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(32792)))
-		m._put(v4+i32(480), i32(52074), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(36100)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(33046)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(48113)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(33046)))
+		m._put(v4+i32(480), i32(52500), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -13789,7 +13933,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(32792), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(33046), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -13801,11 +13945,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(35846)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(32792)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(47681)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(32792)))
-		m._put(v4+i32(480), i32(52074), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(36100)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(33046)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(48113)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(33046)))
+		m._put(v4+i32(480), i32(52500), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -13813,21 +13957,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(52772))))
+			t46 := int32(load32(mem, uint32(v2+i32(53364))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(52768))))
+			t47 := int32(load32(mem, uint32(v2+i32(53360))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(52776))))
+			t49 := int32(load32(mem, uint32(v2+i32(53368))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(52074), v4+i32(64))
+			m._put(v4+i32(480), i32(52500), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(52780)
+			v7 = v2 + i32(53372)
 			v2 = i32(0)
 		l12:
 			{
@@ -13848,11 +13992,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(31253)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(17470)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(47734)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(17470)))
-			m._put(v4+i32(480), i32(52074), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(31507)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(17594)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(48166)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(17594)))
+			m._put(v4+i32(480), i32(52500), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -13872,9 +14016,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+32457])
+							t57 := int32(mem[uint64(uint32(i32(0)))+32711])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+32453))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+32707))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -13890,7 +14034,7 @@ l0:
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(13952), t62, i32(35822), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(13952), t62, i32(36076), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -13898,7 +14042,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(31012), i32(0))
+				m._put(v4+i32(480), i32(31266), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -13910,7 +14054,7 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(52055), v4+i32(16))
+				m._put(v4+i32(480), i32(52481), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._line(v4+i32(480), i32(11821), t67, i32(0), i32(0), v5)
@@ -13927,11 +14071,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(31253)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(17470)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(47734)))
-		store32(mem, uint32(v4), uint32(i32(17470)))
-		m._put(v4+i32(480), i32(52074), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(31507)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(17594)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(48166)))
+		store32(mem, uint32(v4), uint32(i32(17594)))
+		m._put(v4+i32(480), i32(52500), v4)
 		mem = m.memory
 	}
 l1:
@@ -14008,7 +14152,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(39547)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(39905)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -14059,7 +14203,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(52068), v6)
+	m._put(v0, i32(52494), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -14072,7 +14216,7 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v4), uint32(i32(12278)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(0x8ddd)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(36571)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
@@ -14167,7 +14311,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(51863)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(52284)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -14265,7 +14409,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(51864)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(52285)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -14280,7 +14424,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(48439)
+		v6 = i32(48901)
 	}
 l0:
 	{
@@ -14315,9 +14459,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(52053)
+		p77 := i32(0xccff)
 		if v3 != 0 {
-			p77 = i32(51866)
+			p77 = i32(52287)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -14402,7 +14546,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(52737))])
+					t3 := int32(mem[uint32(v8<<3+i32(53329))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -14433,7 +14577,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(52740))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(53332))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -14487,9 +14631,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(52704))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(53296))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(52704))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(53296))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -14523,14 +14667,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(30938)
+			v6 = i32(31192)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(39693)
+				p34 := i32(40051)
 				if v8 == i32(34) {
-					p34 = i32(51860)
+					p34 = i32(52281)
 				}
 				v6 = p34
 				fallthrough
@@ -14607,7 +14751,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							goto l2
 						}
 					}
-					mem[uint64(uint32(v0))+56684] = byte(i32(0))
+					mem[uint64(uint32(v0))+56724] = byte(i32(0))
 					goto l3
 				}
 				v5 = i32(0)
@@ -14619,7 +14763,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if uint32(v5) < uint32(v4) {
 				p5 = 1
 			}
-			mem[uint64(uint32(t4))+56684] = byte(p5)
+			mem[uint64(uint32(t4))+56724] = byte(p5)
 			if uint32(v5) >= uint32(v4) {
 				goto l3
 			}
@@ -14633,7 +14777,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(56368)
+				v6 = i32(56976)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -14653,7 +14797,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(51947))
+							t11 := m._strstr(v4, i32(52373))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -14669,10 +14813,10 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						t15 := v3
 						p14 := i32(14555)
 						if v5 != 0 {
-							p14 = i32(41702)
+							p14 = i32(42127)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(64), i32(1024), i32(18136), v3+i32(16))
+						_ = m._snprintf(v3+i32(64), i32(1024), i32(18343), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -14692,7 +14836,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(64)))
-			t17 := m._rlk_error(v2, v8, i32(18780), v3)
+			t17 := m._rlk_error(v2, v8, i32(19034), v3)
 			mem = m.memory
 			v6 = t17
 			goto l8
@@ -14700,7 +14844,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 	l3:
 		{
 			{
-				t18 := int32(mem[uint64(uint32(v0))+56685])
+				t18 := int32(mem[uint64(uint32(v0))+56725])
 				if t18 == 0 {
 					goto l9
 				}
@@ -14710,7 +14854,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					if t19 != 0 {
 						goto l10
 					}
-					t20 := int32(load32(mem, uint64(uint32(v0))+56676))
+					t20 := int32(load32(mem, uint64(uint32(v0))+56716))
 					var p21 int32
 					if t20 != i32(0) {
 						p21 = 1
@@ -14774,24 +14918,24 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				if v5&i32(1) == 0 {
 					goto l16
 				}
-				t31 := m._rlk_error(v2, i32(-1), i32(30173), i32(0))
+				t31 := m._rlk_error(v2, i32(-1), i32(30427), i32(0))
 				mem = m.memory
 				v6 = t31
 				if v6 != 0 {
 					goto l8
 				}
-				t32 := int32(mem[uint64(uint32(v0))+56685])
+				t32 := int32(mem[uint64(uint32(v0))+56725])
 				if t32 != 0 {
 					goto l16
 				}
 			}
 		l9:
-			v4 = i32(35201)
+			v4 = i32(35455)
 			t33 := int32(load32(mem, uint32(v0+i32(204))))
 			if t33 != 0 {
 				goto l16
 			}
-			v4 = i32(35170)
+			v4 = i32(35424)
 			t34 := int32(load32(mem, uint32(v0+i32(208))))
 			if t34 != 0 {
 				goto l16
@@ -14800,13 +14944,13 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			goto l8
 		}
 	l16:
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(52912)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(53504)))
 		store32(mem, uint64(uint32(v3))+48, uint32(v4))
-		m._rlk_trace(v0+i32(272), i32(18570), v3+i32(48))
+		m._rlk_trace(v0+i32(272), i32(18777), v3+i32(48))
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(52912)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(53504)))
 		store32(mem, uint64(uint32(v3))+32, uint32(v4))
-		t35 := m._rlk_error(v2, i32(0), i32(18570), v3+i32(32))
+		t35 := m._rlk_error(v2, i32(0), i32(18777), v3+i32(32))
 		v6 = t35
 	}
 l8:
@@ -14850,20 +14994,20 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			}
 			v8 = i32(0)
-			t4 := int32(mem[uint64(uint32(v0))+56684])
+			t4 := int32(mem[uint64(uint32(v0))+56724])
 			if t4 != 0 {
 				goto l4
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(53388))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(34741), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(34995), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
 		}
 	l3:
 		v8 = i32(0)
-		t7 := int32(mem[uint64(uint32(v0))+56685])
+		t7 := int32(mem[uint64(uint32(v0))+56725])
 		if t7 == 0 {
 			goto l4
 		}
@@ -14873,7 +15017,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+56676))
+			t9 := int32(load32(mem, uint64(uint32(v0))+56716))
 			var p10 int32
 			if v2|t9 != i32(0) {
 				p10 = 1
@@ -14936,7 +15080,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v6&i32(1) == 0 {
 			goto l4
 		}
-		t20 := m._rlk_error(v3, i32(-1), i32(30173), i32(0))
+		t20 := m._rlk_error(v3, i32(-1), i32(30427), i32(0))
 		v8 = t20
 	}
 l4:
@@ -14971,7 +15115,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(56368)
+	v4 = i32(56976)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -15021,13 +15165,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(52256)
+			p10 := i32(52682)
 			if v5 != 0 {
-				p10 = i32(52052)
+				p10 = i32(52478)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(17972), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(18179), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -15043,7 +15187,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(40326), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(40751), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -15097,13 +15241,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(52256)
+		p25 := i32(52682)
 		if v5 != 0 {
-			p25 = i32(52052)
+			p25 = i32(52478)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(17972), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(18179), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -15125,14 +15269,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(38764)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(39122)))
 		t30 := v2
-		p29 := i32(52256)
+		p29 := i32(52682)
 		if v4 != 0 {
-			p29 = i32(52049)
+			p29 = i32(52475)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(17972), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(18179), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(352)
@@ -15145,7 +15289,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(17995), v2)
+	_ = m._snprintf(v0, i32(64), i32(18202), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -15217,7 +15361,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(128)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(57808)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(58416)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -15277,7 +15421,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(56368)
+	v4 = i32(56976)
 	mem := m.memory
 	{
 	l3:
@@ -15292,7 +15436,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18780), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(19034), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -15326,10 +15470,10 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			_ = m._snprintf(v2+i32(48), i32(128), i32(15948), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(56368)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(56976)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(18780), v2)
+			_ = m._snprintf(v0, i32(128), i32(19034), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -15382,23 +15526,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+56368))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+56976))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+48755))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+49300))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+48747))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+49292))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+48739))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+49284))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+48731))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+49276))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+48723))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+49268))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+48715))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+49260))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+48707))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+49252))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -15409,7 +15553,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+56368))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+56976))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
@@ -15468,15 +15612,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(18788)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(19042)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+38641))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+38956))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+38633))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+38948))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+38625))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+38940))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+38617))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+38932))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -15498,33 +15642,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(35142)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(35396)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+29651))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+29905))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+29643))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+29897))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+29635))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+29889))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(56368)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(56976)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+17462))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+17586))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+17457))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+17581))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+17449))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+17573))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+17441))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+17565))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+17433))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+17557))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+0x4411))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+17549))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -15533,7 +15677,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(57808)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(58416)), uint32(i32(128)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -15587,7 +15731,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(57808)), uint32(i32(128)))
+	memory_copy(mem, uint32(v0), uint32(i32(58416)), uint32(i32(128)))
 	{
 		{
 			if v1 == 0 {
@@ -15661,7 +15805,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(18570), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(18777), v3)
 		v1 = t10
 	}
 l3:
@@ -15732,16 +15876,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(38316), i32(14))
+					t8 := m._memcmp(v1, i32(38631), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(29469)
+					v3 = i32(29723)
 					goto l1
 				}
 			l4:
-				v3 = i32(29533)
+				v3 = i32(29787)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -15753,7 +15897,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(29655)
+			v3 = i32(29909)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -15763,7 +15907,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(18780), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(19034), v2)
 		v1 = t13
 	}
 l5:
@@ -15848,7 +15992,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(17190), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(17314), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -15913,16 +16057,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(56368)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(56976)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(18536), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(18743), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(18570), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(18777), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -15933,7 +16077,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(18780), v2)
+		_ = m._rlk_error(v1, v0, i32(19034), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -15949,7 +16093,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(41808), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(42233), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -15995,7 +16139,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t8 := m._rlk_environment_get(i32(42282))
+						t8 := m._rlk_environment_get(i32(42707))
 						mem = m.memory
 						v1 = t8
 						if v1 != 0 {
@@ -16004,12 +16148,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t9 != 0 {
 								goto l5
 							}
-							t10 := m._rlk_error(v2, i32(-1), i32(35648), i32(0))
+							t10 := m._rlk_error(v2, i32(-1), i32(35902), i32(0))
 							mem = m.memory
 							v1 = t10
 							goto l6
 						}
-						v5 = i32(32430)
+						v5 = i32(32684)
 						goto l5
 					}
 				l5:
@@ -16031,7 +16175,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t14 := m._open(v5, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t14
-					t15 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+					t15 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 					v6 = t15
 					{
 						var p16 int32
@@ -16054,7 +16198,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(31263)
+						v1 = i32(31517)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -16070,7 +16214,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v5 = t19
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v5))
-						t20 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(64))
+						t20 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(64))
 						mem = m.memory
 						v1 = t20
 						goto l6
@@ -16091,9 +16235,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t24 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t24
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(31955)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(32209)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t25 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(176))
+						t25 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(176))
 						mem = m.memory
 						v1 = t25
 						goto l13
@@ -16120,7 +16264,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t29 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+							t29 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 							t30 := m._strerror(t29)
 							mem = m.memory
 							v1 = t30
@@ -16130,7 +16274,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t32
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t33 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(80))
+							t33 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(80))
 							mem = m.memory
 							v1 = t33
 							goto l16
@@ -16144,9 +16288,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t35 := m._rlk_path_shown(v3+i32(832), t34)
 							mem = m.memory
 							v1 = t35
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(42546)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(42971)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t36 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(96))
+							t36 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(96))
 							mem = m.memory
 							v1 = t36
 							goto l16
@@ -16163,7 +16307,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t39))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t40 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(160))
+							t40 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(160))
 							mem = m.memory
 							v1 = t40
 							goto l16
@@ -16194,10 +16338,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t45 := int32(load32(mem, uint64(uint32(i32(56368)+v1*i32(60)))+4))
+								t45 := int32(load32(mem, uint64(uint32(i32(56976)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t45))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(18536), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(18743), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -16205,7 +16349,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t47 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t47))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(18570), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(18777), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -16214,7 +16358,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t50))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t51 := m._rlk_error(v2, i32(-1), i32(18570), v3+i32(112))
+						t51 := m._rlk_error(v2, i32(-1), i32(18777), v3+i32(112))
 						mem = m.memory
 						v1 = t51
 					}
@@ -16280,7 +16424,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t60 := m._rlk_environment_get(i32(40467))
+				t60 := m._rlk_environment_get(i32(40892))
 				mem = m.memory
 				v1 = t60
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -16293,7 +16437,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(40467)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(40892)))
 						t63 := v4
 						v5 = v4 + i32(692)
 						store32(mem, uint64(uint32(t63))+1224, uint32(v5))
@@ -16309,7 +16453,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t65 != 0 {
 									goto l28
 								}
-								v1 = i32(48349)
+								v1 = i32(48806)
 								goto l27
 							}
 						l28:
@@ -16322,7 +16466,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t67 := m._rlk_error(v2, i32(-1), i32(18765), v3+i32(48))
+						t67 := m._rlk_error(v2, i32(-1), i32(19019), v3+i32(48))
 						mem = m.memory
 						v1 = t67
 						goto l30
@@ -16341,16 +16485,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t70 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(16556)))
-						t71 := m._rlk_error(v2, i32(-1), i32(35564), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(16680)))
+						t71 := m._rlk_error(v2, i32(-1), i32(35818), v3+i32(32))
 						mem = m.memory
 						v1 = t71
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v5))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(16556)))
-					t72 := m._rlk_error(v2, i32(-1), i32(40341), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(16680)))
+					t72 := m._rlk_error(v2, i32(-1), i32(40766), v3+i32(16))
 					mem = m.memory
 					v1 = t72
 				}
@@ -16398,7 +16542,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
 				store32(mem, uint32(v3), uint32(v11))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(18362), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(18569), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -16547,7 +16691,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(17075), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(17199), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -16598,7 +16742,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(36268)
+					v3 = i32(36522)
 					goto l0
 				}
 			l1:
@@ -16612,7 +16756,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(18570), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(18777), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -16716,18 +16860,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(17401)
+			p1 := i32(17525)
 			if v0 != 0 {
 				p1 = i32(11231)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(41823), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(42248), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(17401), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(17525), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -16777,7 +16921,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(56368)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(56976)+i32(328))))
 					v12 = t8
 					v13 = i32(0)
 					v14 = i32(0)
@@ -16867,7 +17011,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									}
 								l8:
 									v1 = v1 + v15
-									t22 := m._strncmp(v1, i32(48425), i32(2))
+									t22 := m._strncmp(v1, i32(48882), i32(2))
 									mem = m.memory
 									t23 := v1
 									var p24 int32
@@ -16948,7 +17092,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																	goto l20
 																}
 																if v16 == 0 {
-																	t35 := m._strncmp(v15, i32(48406), i32(8))
+																	t35 := m._strncmp(v15, i32(48863), i32(8))
 																	mem = m.memory
 																	t36 := v15
 																	var p37 int32
@@ -16956,7 +17100,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		p37 = 1
 																	}
 																	v18 = t36 + p37<<3
-																	v2 = i32(56368) + i32(4)
+																	v2 = i32(56976) + i32(4)
 																	v19 = v17 + v13
 																	v1 = i32(0)
 																	v15 = v9
@@ -16975,9 +17119,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l25
 																			}
 																		l23:
-																			p39 := i32(0x8ddd)
+																			p39 := i32(36571)
 																			if v1 == i32(24) {
-																				p39 = i32(17401)
+																				p39 = i32(17525)
 																			}
 																			v16 = p39
 																		}
@@ -17060,7 +17204,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								case 0, 2:
 																									goto l44
 																								default:
-																									v20 = i32(32829)
+																									v20 = i32(33083)
 																									v15 = v19 + v2
 																									t57 := int32(mem[uint32(v15)])
 																									if t57 == 0 {
@@ -17133,7 +17277,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											if v2 == i32(59) {
 																												goto l54
 																											}
-																											v20 = i32(32851)
+																											v20 = i32(33105)
 																											goto l46
 																										}
 																										v2 = v2 + v17
@@ -17192,7 +17336,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																									if t74 != 0 {
 																										goto l58
 																									}
-																									v20 = i32(32527)
+																									v20 = i32(32781)
 																									goto l46
 																								}
 																							l58:
@@ -17269,7 +17413,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																													}
 																												}
 																											l65:
-																												v20 = i32(35213)
+																												v20 = i32(35467)
 																												if v1 != i32(92) {
 																													goto l61
 																												}
@@ -17279,7 +17423,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																												goto l61
 																											}
-																											v20 = i32(32085)
+																											v20 = i32(32339)
 																											goto l61
 																										}
 																									}
@@ -17304,7 +17448,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								}
 																							l66:
 																								{
-																									t97 := int32(load32(mem, uint64(uint32(i32(56368)+v18*i32(60)))+8))
+																									t97 := int32(load32(mem, uint64(uint32(i32(56976)+v18*i32(60)))+8))
 																									if t97 != i32(6) {
 																										goto l67
 																									}
@@ -17334,7 +17478,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																												}
 																											}
 																										l69:
-																											v20 = i32(35213)
+																											v20 = i32(35467)
 																											if v2 != i32(92) {
 																												goto l46
 																											}
@@ -17344,7 +17488,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																											}
 																											goto l6
 																										}
-																										v20 = i32(32085)
+																										v20 = i32(32339)
 																										goto l46
 																									}
 																								}
@@ -17358,14 +17502,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																								goto l70
 																							}
 																						l61:
-																							t103 := int32(load32(mem, uint64(uint32(i32(56368)+v18*i32(60)))+4))
+																							t103 := int32(load32(mem, uint64(uint32(i32(56976)+v18*i32(60)))+4))
 																							v1 = t103
 																							goto l71
 																						}
 																					l70:
-																						p104 := i32(0x8ddd)
+																						p104 := i32(36571)
 																						if v18 == i32(24) {
-																							p104 = i32(17401)
+																							p104 = i32(17525)
 																						}
 																						v1 = p104
 																					}
@@ -17376,12 +17520,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																					store32(mem, uint64(uint32(v5))+228, uint32(v1))
 																					store32(mem, uint64(uint32(v5))+224, uint32(v14))
 																					t107 := v5
-																					p106 := i32(52256)
+																					p106 := i32(52682)
 																					if v2 != 0 {
-																						p106 = i32(52049)
+																						p106 = i32(52475)
 																					}
 																					store32(mem, uint64(uint32(t107))+232, uint32(p106))
-																					_ = m._snprintf(v3, v4, i32(17910), v5+i32(224))
+																					_ = m._snprintf(v3, v4, i32(18117), v5+i32(224))
 																					mem = m.memory
 																					v1 = i32(0)
 																					goto l1
@@ -17439,20 +17583,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				store32(mem, uint64(uint32(v5))+220, uint32(v17))
 																				store32(mem, uint64(uint32(v5))+208, uint32(v14))
 																				t50 := v5
-																				p49 := i32(0x8ddd)
+																				p49 := i32(36571)
 																				if v18 == i32(24) {
-																					p49 = i32(17401)
+																					p49 = i32(17525)
 																				}
 																				v1 = p49
 																				store32(mem, uint64(uint32(t50))+212, uint32(v1))
 																				t51 := int32(mem[uint32(v1)])
 																				t53 := v5
-																				p52 := i32(52256)
+																				p52 := i32(52682)
 																				if t51 != 0 {
-																					p52 = i32(52049)
+																					p52 = i32(52475)
 																				}
 																				store32(mem, uint64(uint32(t53))+216, uint32(p52))
-																				_ = m._snprintf(v3, v4, i32(17910), v5+i32(208))
+																				_ = m._snprintf(v3, v4, i32(18117), v5+i32(208))
 																				mem = m.memory
 																				v1 = i32(0)
 																				goto l1
@@ -17491,11 +17635,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 							l7:
 								{
 									if v13&i32(255) == 0 {
-										store32(mem, uint64(uint32(v5))+92, uint32(i32(41708)))
-										store32(mem, uint64(uint32(v5))+88, uint32(i32(52256)))
-										store32(mem, uint64(uint32(v5))+84, uint32(i32(52256)))
+										store32(mem, uint64(uint32(v5))+92, uint32(i32(42133)))
+										store32(mem, uint64(uint32(v5))+88, uint32(i32(52682)))
+										store32(mem, uint64(uint32(v5))+84, uint32(i32(52682)))
 										store32(mem, uint64(uint32(v5))+80, uint32(v14))
-										_ = m._snprintf(v3, v4, i32(17910), v5+i32(80))
+										_ = m._snprintf(v3, v4, i32(18117), v5+i32(80))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17551,20 +17695,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l6
 									}
 									store32(mem, uint64(uint32(v5))+108, uint32(v17))
-									store32(mem, uint64(uint32(v5))+104, uint32(i32(52049)))
-									store32(mem, uint64(uint32(v5))+100, uint32(i32(17401)))
+									store32(mem, uint64(uint32(v5))+104, uint32(i32(52475)))
+									store32(mem, uint64(uint32(v5))+100, uint32(i32(17525)))
 									store32(mem, uint64(uint32(v5))+96, uint32(v14))
-									_ = m._snprintf(v3, v4, i32(17910), v5+i32(96))
+									_ = m._snprintf(v3, v4, i32(18117), v5+i32(96))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
 								}
 							l15:
 								store32(mem, uint64(uint32(v5))+112, uint32(v14))
-								store32(mem, uint64(uint32(v5))+116, uint32(i32(52256)))
-								store32(mem, uint64(uint32(v5))+120, uint32(i32(52256)))
-								store32(mem, uint64(uint32(v5))+124, uint32(i32(18032)))
-								_ = m._snprintf(v3, v4, i32(17910), v5+i32(112))
+								store32(mem, uint64(uint32(v5))+116, uint32(i32(52682)))
+								store32(mem, uint64(uint32(v5))+120, uint32(i32(52682)))
+								store32(mem, uint64(uint32(v5))+124, uint32(i32(18239)))
+								_ = m._snprintf(v3, v4, i32(18117), v5+i32(112))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17599,23 +17743,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t121 := int32(load32(mem, uint32(t120+p119+i32(540))))
 								v1 = t121
-								store32(mem, uint64(uint32(v5))+76, uint32(i32(40128)))
+								store32(mem, uint64(uint32(v5))+76, uint32(i32(40553)))
 								store32(mem, uint64(uint32(v5))+64, uint32(v1))
 								t123 := v5
-								p122 := i32(0x8ddd)
+								p122 := i32(36571)
 								if v2 != 0 {
-									p122 = i32(17401)
+									p122 = i32(17525)
 								}
 								v1 = p122
 								store32(mem, uint64(uint32(t123))+68, uint32(v1))
 								t124 := int32(mem[uint32(v1)])
 								t126 := v5
-								p125 := i32(52256)
+								p125 := i32(52682)
 								if t124 != 0 {
-									p125 = i32(52049)
+									p125 = i32(52475)
 								}
 								store32(mem, uint64(uint32(t126))+72, uint32(p125))
-								_ = m._snprintf(v3, v4, i32(17910), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(18117), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17634,22 +17778,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l82
 											}
-											t138 := int32(load32(mem, uint32(i32(56368)+i32(184))))
+											t138 := int32(load32(mem, uint32(i32(56976)+i32(184))))
 											v1 = t138
 											t139 := int32(mem[uint32(v1)])
 											v2 = t139
 											t140 := int32(load32(mem, uint32(v0+i32(552))))
 											v15 = t140
-											store32(mem, uint64(uint32(v5))+28, uint32(i32(29875)))
+											store32(mem, uint64(uint32(v5))+28, uint32(i32(30129)))
 											store32(mem, uint64(uint32(v5))+20, uint32(v1))
 											store32(mem, uint64(uint32(v5))+16, uint32(v15))
 											t142 := v5
-											p141 := i32(52256)
+											p141 := i32(52682)
 											if v2 != 0 {
-												p141 = i32(52049)
+												p141 = i32(52475)
 											}
 											store32(mem, uint64(uint32(t142))+24, uint32(p141))
-											_ = m._snprintf(v3, v4, i32(17910), v5+i32(16))
+											_ = m._snprintf(v3, v4, i32(18117), v5+i32(16))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -17657,22 +17801,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l82
 										}
-										t132 := int32(load32(mem, uint32(i32(56368)+i32(124))))
+										t132 := int32(load32(mem, uint32(i32(56976)+i32(124))))
 										v1 = t132
 										t133 := int32(mem[uint32(v1)])
 										v2 = t133
 										t134 := int32(load32(mem, uint32(v0+i32(548))))
 										v15 = t134
-										store32(mem, uint64(uint32(v5))+44, uint32(i32(29856)))
+										store32(mem, uint64(uint32(v5))+44, uint32(i32(30110)))
 										store32(mem, uint64(uint32(v5))+36, uint32(v1))
 										store32(mem, uint64(uint32(v5))+32, uint32(v15))
 										t136 := v5
-										p135 := i32(52256)
+										p135 := i32(52682)
 										if v2 != 0 {
-											p135 = i32(52049)
+											p135 = i32(52475)
 										}
 										store32(mem, uint64(uint32(t136))+40, uint32(p135))
-										_ = m._snprintf(v3, v4, i32(17910), v5+i32(32))
+										_ = m._snprintf(v3, v4, i32(18117), v5+i32(32))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17689,7 +17833,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l83
 										}
-										t147 := int32(load32(mem, uint32(i32(56368)+i32(364))))
+										t147 := int32(load32(mem, uint32(i32(56976)+i32(364))))
 										v1 = t147
 										t148 := int32(mem[uint32(v1)])
 										v15 = t148
@@ -17697,18 +17841,18 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										t151 := v5
 										p150 := i32(12325)
 										if t149 != 0 {
-											p150 = i32(31334)
+											p150 = i32(31588)
 										}
 										store32(mem, uint64(uint32(t151))+12, uint32(p150))
 										store32(mem, uint64(uint32(v5))+4, uint32(v1))
 										store32(mem, uint32(v5), uint32(v2))
 										t153 := v5
-										p152 := i32(52256)
+										p152 := i32(52682)
 										if v15 != 0 {
-											p152 = i32(52049)
+											p152 = i32(52475)
 										}
 										store32(mem, uint64(uint32(t153))+8, uint32(p152))
-										_ = m._snprintf(v3, v4, i32(17910), v5)
+										_ = m._snprintf(v3, v4, i32(18117), v5)
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -17720,7 +17864,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+48, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(18780), v5+i32(48))
+								_ = m._snprintf(v3, v4, i32(19034), v5+i32(48))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -17731,25 +17875,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l35:
-				p156 := i32(0x8ddd)
+				p156 := i32(36571)
 				if v15 == i32(24) {
-					p156 = i32(17401)
+					p156 = i32(17525)
 				}
 				v1 = p156
 			}
 		l36:
 			t157 := int32(mem[uint32(v1)])
 			v2 = t157
-			store32(mem, uint64(uint32(v5))+252, uint32(i32(34866)))
+			store32(mem, uint64(uint32(v5))+252, uint32(i32(35120)))
 			store32(mem, uint64(uint32(v5))+244, uint32(v1))
 			store32(mem, uint64(uint32(v5))+240, uint32(v14))
 			t159 := v5
-			p158 := i32(52256)
+			p158 := i32(52682)
 			if v2 != 0 {
-				p158 = i32(52049)
+				p158 = i32(52475)
 			}
 			store32(mem, uint64(uint32(t159))+248, uint32(p158))
-			_ = m._snprintf(v3, v4, i32(17910), v5+i32(240))
+			_ = m._snprintf(v3, v4, i32(18117), v5+i32(240))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -17768,15 +17912,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l84
 						}
-						p162 := i32(0x8ddd)
+						p162 := i32(36571)
 						if v1 == i32(24) {
-							p162 = i32(17401)
+							p162 = i32(17525)
 						}
 						v7 = p162
 						goto l85
 					}
 				l84:
-					t163 := int32(load32(mem, uint64(uint32(i32(56368)+v1*i32(60)))+4))
+					t163 := int32(load32(mem, uint64(uint32(i32(56976)+v1*i32(60)))+4))
 					v7 = t163
 					if v7 == 0 {
 						goto l86
@@ -17922,20 +18066,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v19 != i32(26) {
 				goto l97
 			}
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53008)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53600)), uint32(i32(384)))
 			goto l98
 		l88:
-			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53008)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(256)), uint32(i32(53600)), uint32(i32(384)))
 			if v7 != 0 {
 				goto l99
 			}
 		l98:
-			v16 = i32(17401)
-			v6 = i32(52256)
+			v16 = i32(17525)
+			v6 = i32(52682)
 			v1 = i32(4)
 		l101:
 			{
-				t183 := int32(load32(mem, uint32(i32(56368)+v1)))
+				t183 := int32(load32(mem, uint32(i32(56976)+v1)))
 				v15 = t183
 				if v15 == 0 {
 					goto l100
@@ -17945,9 +18089,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t184
 				store32(mem, uint64(uint32(v5))+164, uint32(v16))
 				store32(mem, uint64(uint32(v5))+160, uint32(v6))
-				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(17972), v5+i32(160))
+				_ = m._snprintf(v2+(v5+i32(256)), i32(384)-v2, i32(18179), v5+i32(160))
 				mem = m.memory
-				v6 = i32(52052)
+				v6 = i32(52478)
 				v16 = v15
 			}
 		l100:
@@ -17959,33 +18103,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t186
 			store32(mem, uint64(uint32(v5))+144, uint32(v16))
-			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(18347), v5+i32(144))
+			_ = m._snprintf(v1+(v5+i32(256)), i32(384)-v1, i32(18554), v5+i32(144))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+136, uint32(i32(52256)))
-			store32(mem, uint64(uint32(v5))+132, uint32(i32(52256)))
+			store32(mem, uint64(uint32(v5))+136, uint32(i32(52682)))
+			store32(mem, uint64(uint32(v5))+132, uint32(i32(52682)))
 			store32(mem, uint64(uint32(v5))+128, uint32(v14))
 			store32(mem, uint64(uint32(v5))+140, uint32(v5+i32(256)))
-			_ = m._snprintf(v3, v4, i32(17910), v5+i32(128))
+			_ = m._snprintf(v3, v4, i32(18117), v5+i32(128))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l99:
 		store32(mem, uint64(uint32(v5))+192, uint32(v7))
-		_ = m._snprintf(v5+i32(256), i32(384), i32(42660), v5+i32(192))
+		_ = m._snprintf(v5+i32(256), i32(384), i32(43085), v5+i32(192))
 		mem = m.memory
 		t190 := int32(mem[uint32(v18)])
 		v1 = t190
 		store32(mem, uint64(uint32(v5))+180, uint32(v18))
 		store32(mem, uint64(uint32(v5))+176, uint32(v14))
 		t192 := v5
-		p191 := i32(52256)
+		p191 := i32(52682)
 		if v1 != 0 {
-			p191 = i32(52049)
+			p191 = i32(52475)
 		}
 		store32(mem, uint64(uint32(t192))+184, uint32(p191))
 		store32(mem, uint64(uint32(v5))+188, uint32(v5+i32(256)))
-		_ = m._snprintf(v3, v4, i32(17910), v5+i32(176))
+		_ = m._snprintf(v3, v4, i32(18117), v5+i32(176))
 		v1 = i32(0)
 	}
 l1:
@@ -19685,7 +19829,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(53392)))
+		store32(mem, uint32(v7), uint32(i32(53984)))
 		store32(mem, uint64(uint32(v7))+120, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -19792,7 +19936,7 @@ func (m *Module) _give_back(v0, v1, v2 int32, v3 int64) int32 {
 		v5 = v4 + i32(145)
 		t0 := int32(mem[uint32(v5)])
 		if t0 != 0 {
-			m.___assert_fail(i32(37997), i32(39244), i32(391), i32(31883))
+			m.___assert_fail(i32(38251), i32(39602), i32(391), i32(32137))
 			panic("unreachable")
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -20070,7 +20214,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
+			m.___assert_fail(i32(15654), i32(39602), i32(46), i32(30966))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -20195,7 +20339,7 @@ l0:
 		t22 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t22
 		if v2 == 0 {
-			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
+			m.___assert_fail(i32(15654), i32(39602), i32(46), i32(30966))
 			panic("unreachable")
 		}
 		t23 := v0
@@ -20483,7 +20627,7 @@ l1:
 		t11 := int32(load32(mem, uint32(v1+i32(-96))))
 		v0 = t11
 		if v0 == 0 {
-			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
+			m.___assert_fail(i32(15654), i32(39602), i32(46), i32(30966))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-128)
@@ -21059,7 +21203,7 @@ l23:
 		}
 		v6 = p50
 		if uint32(t51) < uint32(v6) {
-			m.___assert_fail(i32(15654), i32(39244), i32(46), i32(30712))
+			m.___assert_fail(i32(15654), i32(39602), i32(46), i32(30966))
 			panic("unreachable")
 		}
 		t52 := v0
@@ -21682,7 +21826,7 @@ l7:
 	store32(mem, uint64(uint32(v1))+32, uint32(t24))
 	store32(mem, uint64(uint32(v0))+192, uint32(v1))
 }
-func fn250(v0 int32, v1 int64) {
+func fn252(v0 int32, v1 int64) {
 }
 func (m *Module) _rlk_change_obstacle(v0, v1 int32) int32 {
 	var v2 int32
@@ -22091,7 +22235,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(47246), i32(39298), i32(102), i32(12375))
+			m.___assert_fail(i32(47678), i32(39656), i32(102), i32(12375))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -22452,7 +22596,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(41751), i32(39298), i32(171), i32(31893))
+		m.___assert_fail(i32(42176), i32(39656), i32(171), i32(32147))
 		panic("unreachable")
 	}
 l0:
@@ -22876,7 +23020,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 							}
 						l4:
 							v4 = i32(1)
-							t19 := m.fn268(v0+i32(224), v6)
+							t19 := m.fn270(v0+i32(224), v6)
 							mem = m.memory
 							if t19 != 0 {
 								goto l6
@@ -22921,7 +23065,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 						goto l10
 					l8:
 						v4 = i32(0)
-						t27 := m.fn268(v0+i32(224), v5)
+						t27 := m.fn270(v0+i32(224), v5)
 						mem = m.memory
 						if t27 != 0 {
 							goto l6
@@ -22961,7 +23105,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 				}
 			l11:
 				v4 = i32(3)
-				t34 := m.fn268(v0+i32(224), v3)
+				t34 := m.fn270(v0+i32(224), v3)
 				mem = m.memory
 				if t34 == 0 {
 					goto l6
@@ -23080,7 +23224,7 @@ func (m *Module) _rlk_copies_heard(v0, v1, v2 int32) int32 {
 l0:
 	return v3
 }
-func (m *Module) fn268(v0, v1 int32) int32 {
+func (m *Module) fn270(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -25590,7 +25734,7 @@ l1:
 		t32 := int32(load32(mem, uint64(uint32(v0))+4))
 		v6 = t32
 		t34 := v3 + i32(16)
-		p33 := i32(52256)
+		p33 := i32(52682)
 		if uint64(v8) < uint64(v9) {
 			p33 = i32(10299)
 		}
@@ -25598,7 +25742,7 @@ l1:
 		t35 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t35))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(17753), v3)
+		m._rlk_trace(v1, i32(17877), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+160] = byte(i32(0))
 		v4 = i64(-1)
@@ -26170,7 +26314,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 l0:
 	t15 := int32(load32(mem, uint32(v1)))
 	store32(mem, uint64(uint32(v3))+32, uint32(t15))
-	_ = m._snprintf(v6, i32(64), i32(18780), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(19034), v3+i32(32))
 	mem = m.memory
 	t17 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t17, v2)
@@ -26237,7 +26381,7 @@ l2:
 			}
 			mem[uint64(uint32(v0))+14] = byte(i32(1))
 			store32(mem, uint64(uint32(v3))+16, uint32(v7))
-			_ = m._snprintf(v5, i32(192), i32(18780), v3+i32(16))
+			_ = m._snprintf(v5, i32(192), i32(19034), v3+i32(16))
 			mem = m.memory
 			goto l8
 		}
@@ -26923,7 +27067,7 @@ func (m *Module) _done(v0, v1 int32) {
 l3:
 	m.___stack_pointer = v2 + i32(112)
 }
-func (m *Module) fn306(v0, v1, v2 int32) {
+func (m *Module) fn308(v0, v1, v2 int32) {
 	var v3 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(112)
@@ -29275,7 +29419,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 										goto l10
 									}
 								l8:
-									t16 := m.fn321(v1+i32(224), v5)
+									t16 := m.fn323(v1+i32(224), v5)
 									mem = m.memory
 									if t16 != 0 {
 										goto l7
@@ -29319,7 +29463,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				}
 			}
 		l11:
-			t49 := m.fn321(v1+i32(224), v5)
+			t49 := m.fn323(v1+i32(224), v5)
 			mem = m.memory
 			if t49 == 0 {
 				goto l7
@@ -29373,7 +29517,7 @@ func (m *Module) _rlk_lease_decide(v0, v1 int32) {
 				goto l2
 			}
 		l27:
-			t59 := m.fn321(v1+i32(224), v5)
+			t59 := m.fn323(v1+i32(224), v5)
 			mem = m.memory
 			if t59 == 0 {
 				goto l2
@@ -29418,7 +29562,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+4, uint32(v3))
 	store32(mem, uint32(v0), uint32(v2))
 }
-func (m *Module) fn321(v0, v1 int32) int32 {
+func (m *Module) fn323(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -30609,7 +30753,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(38604), i32(39333), i32(200), i32(36213))
+		m.___assert_fail(i32(38919), i32(39691), i32(200), i32(36467))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -31413,7 +31557,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(47220), i32(39281), i32(133), i32(36198))
+			m.___assert_fail(i32(47652), i32(39639), i32(133), i32(36452))
 			panic("unreachable")
 		}
 		{
@@ -32002,7 +32146,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(11844), i32(0x99dd), i32(286), i32(18861))
+			m.___assert_fail(i32(11844), i32(39747), i32(286), i32(19115))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v0))+48, uint64(v3))
@@ -32064,7 +32208,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			v6 = t15
 			t16 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint64(uint32(v4))+32, uint32(t16+i32(1)))
-			m._rlk_trace(v6, i32(30722), v4+i32(32))
+			m._rlk_trace(v6, i32(30976), v4+i32(32))
 			mem = m.memory
 			if v3 == i64(-1) {
 				goto l2
@@ -32106,7 +32250,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				}
 				t23 := int64(load64(mem, uint64(uint32(v2))+32))
 				store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t23, i64(32))))
-				_ = m._snprintf(v6, i32(192), i32(17666), v4+i32(16))
+				_ = m._snprintf(v6, i32(192), i32(17790), v4+i32(16))
 				mem = m.memory
 				goto l5
 			}
@@ -32128,7 +32272,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 			}
 			t28 := int64(load64(mem, uint64(uint32(v2))+32))
 			store64(mem, uint32(v4), uint64(i64_rotl(t28, i64(32))))
-			_ = m._snprintf(v0+i32(648), i32(192), i32(17666), v4)
+			_ = m._snprintf(v0+i32(648), i32(192), i32(17790), v4)
 			mem = m.memory
 			goto l8
 		}
@@ -32373,11 +32517,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(52256)
+			v5 = i32(52682)
 			goto l9
 		}
 	l8:
-		v5 = i32(52036)
+		v5 = i32(0xccee)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -32401,7 +32545,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(648)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(17939), v3)
+	m._rlk_trace(v10, i32(18146), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+10])
@@ -33005,7 +33149,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+20, uint32(v1))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(18577), v2+i32(16))
+	m._rlk_trace(v3, i32(18784), v2+i32(16))
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -33097,7 +33241,7 @@ l0:
 		goto l6
 	}
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v5, i32(192), i32(18780), v2)
+	_ = m._snprintf(v5, i32(192), i32(19034), v2)
 	mem = m.memory
 l6:
 	m._rlk_guard_lost(v3, v4)
@@ -33145,7 +33289,7 @@ l6:
 			v5 = t27
 			t28 := int32(load32(mem, uint32(v5)))
 			t29 := int32(load32(mem, uint64(uint32(t28))+4))
-			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(53400))
+			m.t0[uint(t29)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(53992))
 			mem = m.memory
 			t30 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t30)*i32(24)
@@ -33282,7 +33426,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint32(v2)))
 			t14 := int32(load32(mem, uint64(uint32(t13))+4))
-			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(53400))
+			m.t0[uint(t14)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(53992))
 			mem = m.memory
 			t15 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t15)*i32(24)
@@ -33456,7 +33600,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t26
 					t27 := int32(load32(mem, uint32(v5)))
 					t28 := int32(load32(mem, uint64(uint32(t27))+4))
-					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53440))
+					m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(54032))
 					mem = m.memory
 					t29 := int32(mem[uint64(uint32(v3))+22])
 					v11 = v3 + (i32(0)-t29)*i32(24)
@@ -33524,7 +33668,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t47
 				t48 := int32(load32(mem, uint32(v5)))
 				t49 := int32(load32(mem, uint64(uint32(t48))+4))
-				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(53440))
+				m.t0[uint(t49)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(54032))
 				mem = m.memory
 			}
 		l7:
@@ -33553,7 +33697,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(30745)
+			v2 = i32(30999)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -34246,15 +34390,15 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(18494), v3+i32(16))
+	m._rlk_trace(v4, i32(18701), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(52256)
+	p5 := i32(52682)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1032), i32(192), i32(18780), v3)
+	_ = m._snprintf(v0+i32(1032), i32(192), i32(19034), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -34935,7 +35079,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+208))
-			m._rlk_trace(t12, i32(32359), i32(0))
+			m._rlk_trace(t12, i32(32613), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -35810,7 +35954,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t17))+208, uint64(p18))
 				t19 := int64(load64(mem, uint64(uint32(v4))+32))
 				store64(mem, uint32(v5), uint64(i64_rotl(t19, i64(32))))
-				_ = m._snprintf(v7+i32(1032), i32(192), i32(17666), v5)
+				_ = m._snprintf(v7+i32(1032), i32(192), i32(17790), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -35822,7 +35966,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t23 := int32(load32(mem, uint64(uint32(v1))+208))
-				m._rlk_trace(t23, i32(32359), i32(0))
+				m._rlk_trace(t23, i32(32613), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -38401,7 +38545,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l16
 			}
-			t39 := int32(load32(mem, uint32(v6<<2+i32(53480))))
+			t39 := int32(load32(mem, uint32(v6<<2+i32(54072))))
 			v7 = t39
 		}
 	l16:
@@ -38411,7 +38555,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l17
 			}
-			t41 := int32(load32(mem, uint32(v6<<2+i32(53480))))
+			t41 := int32(load32(mem, uint32(v6<<2+i32(54072))))
 			v3 = t41
 		}
 	l17:
@@ -39693,7 +39837,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t43))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v5, i32(18474), v3)
+						m._rlk_trace(v5, i32(18681), v3)
 						mem = m.memory
 						t44 := int32(load32(mem, uint64(uint32(v1))+208))
 						v5 = t44
@@ -39966,7 +40110,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t103 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v4, i32(18677), v3+i32(16))
+						m._rlk_trace(v4, i32(18884), v3+i32(16))
 						mem = m.memory
 						{
 							t104 := int32(mem[uint64(uint32(v1))+220])
@@ -40885,7 +41029,7 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 		p9 = i32(13771)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(18485), v2)
+	m._rlk_trace(v3, i32(18692), v2)
 	mem = m.memory
 	{
 		{
@@ -41522,7 +41666,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(62)))
 }
-func (m *Module) fn438(v0 int32, v1 int64) {
+func (m *Module) fn440(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -41717,7 +41861,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(53496)))
+	store32(mem, uint32(v0), uint32(i32(54088)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(63)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -41766,7 +41910,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn440(v0 int32, v1 int64) {
+func (m *Module) fn442(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -42004,7 +42148,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn443(v0, v1, v2 int32) {
+func (m *Module) fn445(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -42024,7 +42168,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn444(v0, v1, v2, v3 int32) {
+func (m *Module) fn446(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -42103,7 +42247,7 @@ func (m *Module) fn444(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(53504), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(54096), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -42277,7 +42421,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(66)))
 }
-func (m *Module) fn446(v0 int32, v1 int64) {
+func (m *Module) fn448(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8 int64
 	mem := m.memory
@@ -42449,7 +42593,7 @@ func (m *Module) fn446(v0 int32, v1 int64) {
 		m._rlk_timer_set(t45, t46, p47)
 	}
 }
-func (m *Module) fn447(v0 int32) {
+func (m *Module) fn449(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -42459,7 +42603,7 @@ func (m *Module) fn447(v0 int32) {
 	t3 := int32(load32(mem, uint64(uint32(t2))+16))
 	m.t0[uint(t3)].(func(int32, int32))(t1, v0+i32(-24))
 }
-func (m *Module) fn448(v0, v1 int32) {
+func (m *Module) fn450(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	var v6, v7 int64
 	var v8, v9, v10, v11, v12, v13, v14, v15 int32
@@ -42548,7 +42692,7 @@ func (m *Module) fn448(v0, v1 int32) {
 														if v14 != i32(14) {
 															goto l4
 														}
-														t18 := m._memcmp(v8+i32(160), i32(38316), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(38631), i32(14))
 														mem = m.memory
 														if t18 == 0 {
 															goto l3
@@ -43470,7 +43614,7 @@ func (m *Module) fn448(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(i32(0)))
 	}
 }
-func (m *Module) fn449(v0, v1, v2 int32) {
+func (m *Module) fn451(v0, v1, v2 int32) {
 	var v3, v4, v5, v6 int32
 	var v7, v8 int64
 	mem := m.memory
@@ -43577,7 +43721,7 @@ func (m *Module) fn449(v0, v1, v2 int32) {
 			if t29 != i32(14) {
 				goto l5
 			}
-			t30 := m._memcmp(v4+i32(160), i32(38316), i32(14))
+			t30 := m._memcmp(v4+i32(160), i32(38631), i32(14))
 			mem = m.memory
 			if t30 == 0 {
 				return
@@ -44551,7 +44695,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(47256), i32(32120), i32(50), i32(30857))
+			m.___assert_fail(i32(47688), i32(32374), i32(50), i32(31111))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -45025,7 +45169,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t58 := m.fn467(v0+i32(224), v3)
+						t58 := m.fn469(v0+i32(224), v3)
 						mem = m.memory
 						if t58 != 0 {
 							goto l20
@@ -45070,7 +45214,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t66 := m.fn467(v0+i32(224), v3)
+					t66 := m.fn469(v0+i32(224), v3)
 					mem = m.memory
 					if t66 != 0 {
 						goto l20
@@ -45110,7 +45254,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t73 := m.fn467(v0+i32(224), v3)
+			t73 := m.fn469(v0+i32(224), v3)
 			mem = m.memory
 			if t73 == 0 {
 				goto l20
@@ -45122,7 +45266,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn467(v0, v1 int32) int32 {
+func (m *Module) fn469(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -45530,7 +45674,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn467(v0+i32(224), v5)
+			t24 := m.fn469(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -46906,7 +47050,7 @@ l1:
 	m.___stack_pointer = v5 + i32(16)
 	return v3
 }
-func (m *Module) fn484(v0, v1, v2 int32) {
+func (m *Module) fn486(v0, v1, v2 int32) {
 	var v3, v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -47467,7 +47611,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+160))
-			t4 := m._rlk_error(t3, i32(-1), i32(38891), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(39249), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -47483,7 +47627,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+160))
-			t6 := m._rlk_error(t5, i32(-1), i32(39094), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(39452), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -47493,12 +47637,12 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if uint32(v3) < uint32(i32(2)) {
 				goto l4
 			}
-			v4 = i32(30049)
+			v4 = i32(30303)
 			t7 := int32(mem[uint64(uint32(v5))+129])
 			if t7 != 0 {
 				goto l5
 			}
-			v4 = i32(36399)
+			v4 = i32(36653)
 			t8 := int32(mem[uint64(uint32(v5))+152])
 			if t8 != 0 {
 				goto l5
@@ -47515,7 +47659,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != 0 {
 				goto l6
 			}
-			v4 = i32(41859)
+			v4 = i32(42284)
 			goto l5
 		}
 	l6:
@@ -47569,7 +47713,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v11 != 0 {
 					goto l11
 				}
-				v4 = i32(36536)
+				v4 = i32(36790)
 				goto l5
 			}
 			t23 := int64(load64(mem, uint32(v4)))
@@ -47641,10 +47785,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v3) < uint32(i32(2)) {
 							goto l18
 						}
-						v10 = i32(17407)
+						v10 = i32(17531)
 						goto l19
 					l18:
-						v10 = i32(30927)
+						v10 = i32(31181)
 						t36 := int32(load32(mem, uint64(uint32(v5))+132))
 						if t36 != 0 {
 							goto l17
@@ -47652,7 +47796,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						t37 := int32(mem[uint64(uint32(v5))+152])
 						p38 := i32(0)
 						if t37 != 0 {
-							p38 = i32(38324)
+							p38 = i32(38639)
 						}
 						v10 = p38
 					}
@@ -47710,7 +47854,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(v5))+64, uint32(v10))
 						t43 := int32(load32(mem, uint64(uint32(v5))+160))
-						t44 := m._rlk_error(t43, i32(-11), i32(35990), v5+i32(64))
+						t44 := m._rlk_error(t43, i32(-11), i32(36244), v5+i32(64))
 						mem = m.memory
 						v4 = t44
 						goto l26
@@ -47768,7 +47912,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										}
 									l29:
-										t55 := int32(mem[uint64(uint32(v1))+61576])
+										t55 := int32(mem[uint64(uint32(v1))+61616])
 										if t55 == 0 {
 											goto l32
 										}
@@ -47800,7 +47944,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						}
 					l34:
-						t61 := int32(mem[uint64(uint32(v1))+61576])
+						t61 := int32(mem[uint64(uint32(v1))+61616])
 						p62 := i32(0)
 						if t61 != 0 {
 							p62 = i32(-10)
@@ -48062,10 +48206,10 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 										if uint32(v4) < uint32(i32(6)) {
 											goto l52
 										}
-										v12 = i32(36464)
+										v12 = i32(36718)
 										t116 := int32(load32(mem, uint64(uint32(v5))+344))
 										v10 = t116 + v4
-										t117 := m._memcmp(v10+i32(-6), i32(36464), i32(6))
+										t117 := m._memcmp(v10+i32(-6), i32(36718), i32(6))
 										mem = m.memory
 										if t117 == 0 {
 											goto l53
@@ -48084,7 +48228,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 												v12 = i32(15586)
 												goto l53
 											}
-											v12 = i32(30703)
+											v12 = i32(30957)
 											goto l53
 										}
 									}
@@ -48098,7 +48242,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 								}
 							l53:
 								store32(mem, uint64(uint32(v5))+48, uint32(v12))
-								t121 := m._rlk_error(v13, i32(-1), i32(29969), v5+i32(48))
+								t121 := m._rlk_error(v13, i32(-1), i32(30223), v5+i32(48))
 								mem = m.memory
 								v4 = t121
 								if v4 != 0 {
@@ -48190,7 +48334,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				store64(mem, uint64(uint32(v11))+16, uint64(t143))
 				t144 := int32(load32(mem, uint64(uint32(v5))+148))
 				store32(mem, uint64(uint32(v11))+64, uint32(t144))
-				m._rlk_lock_init(v11+i32(80), v1+i32(272), v9, v5+i32(312), i32(53516))
+				m._rlk_lock_init(v11+i32(80), v1+i32(272), v9, v5+i32(312), i32(54108))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(v11))
 				v4 = i32(0)
@@ -48198,13 +48342,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l13:
 			t25 := v5
-			p24 := i32(41832)
+			p24 := i32(42257)
 			if v0 != 0 {
-				p24 = i32(42694)
+				p24 = i32(43119)
 			}
 			store32(mem, uint64(uint32(t25))+32, uint32(p24))
 			t26 := int32(load32(mem, uint64(uint32(v5))+160))
-			t27 := m._rlk_error(t26, i32(-1), i32(18780), v5+i32(32))
+			t27 := m._rlk_error(t26, i32(-1), i32(19034), v5+i32(32))
 			mem = m.memory
 			v4 = t27
 			goto l0
@@ -48212,7 +48356,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 	l5:
 		store32(mem, uint64(uint32(v5))+16, uint32(v4))
 		t145 := int32(load32(mem, uint64(uint32(v5))+160))
-		t146 := m._rlk_error(t145, i32(-1), i32(18780), v5+i32(16))
+		t146 := m._rlk_error(t145, i32(-1), i32(19034), v5+i32(16))
 		v4 = t146
 	}
 l0:
@@ -48285,8 +48429,8 @@ func (m *Module) _redlock_lock_new_all(v0, v1, v2, v3, v4 int32) int32 {
 		mem = m.memory
 		t12 := int32(load32(mem, uint32(v1)))
 		v1 = t12
-		t13 := int32(load32(mem, uint64(uint32(v1))+56688))
-		store32(mem, uint64(uint32(v1))+56688, uint32(t13+i32(1)))
+		t13 := int32(load32(mem, uint64(uint32(v1))+56728))
+		store32(mem, uint64(uint32(v1))+56728, uint32(t13+i32(1)))
 		v1 = i32(0)
 	}
 l3:
@@ -48315,7 +48459,7 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 		}
 		t0 := int32(mem[uint32(v0+i32(96))])
 		if t0 != 0 {
-			m.___assert_fail(i32(51732), i32(0x9995), i32(657), i32(36227))
+			m.___assert_fail(i32(52153), i32(39675), i32(657), i32(36481))
 			panic("unreachable")
 		}
 		{
@@ -48378,11 +48522,11 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 			}
 		}
 	l6:
-		t14 := int32(mem[uint32(v1+i32(61579))])
+		t14 := int32(mem[uint32(v1+i32(61619))])
 		if t14 != 0 {
 			goto l7
 		}
-		t15 := int32(mem[uint32(v1+i32(61577))])
+		t15 := int32(mem[uint32(v1+i32(61617))])
 		if t15 != 0 {
 			goto l7
 		}
@@ -48394,7 +48538,7 @@ l7:
 	m._rlk_lock_free(v0 + i32(80))
 	return
 l4:
-	m.___assert_fail(i32(51501), i32(0x9995), i32(658), i32(36227))
+	m.___assert_fail(i32(51922), i32(39675), i32(658), i32(36481))
 	panic("unreachable")
 }
 func (m *Module) _tell(v0, v1, v2 int32) {
@@ -48483,7 +48627,7 @@ l0:
 				}
 			}
 		l5:
-			t13 := int32(mem[uint64(uint32(v7))+61576])
+			t13 := int32(mem[uint64(uint32(v7))+61616])
 			p14 := i32(0)
 			if t13 != 0 {
 				p14 = i32(-10)
@@ -48574,7 +48718,7 @@ l0:
 				v1 = p26
 			}
 		l12:
-			v0 = v0 + i32(61508)
+			v0 = v0 + i32(61548)
 			mem[uint32(v0)] = byte(v1)
 			t27 := int32(load32(mem, uint64(uint32(v4))+64))
 			t28 := int32(load32(mem, uint32(v4+i32(44))))
@@ -48619,7 +48763,7 @@ l0:
 l1:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn499(v0 int32) {
+func (m *Module) fn501(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -48662,8 +48806,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v2))+56688))
-	store32(mem, uint64(uint32(v2))+56688, uint32(t7+i32(-1)))
+	t7 := int32(load32(mem, uint64(uint32(v2))+56728))
+	store32(mem, uint64(uint32(v2))+56728, uint32(t7+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _redlock_semaphore_new(v0, v1, v2, v3, v4, v5 int32) int32 {
@@ -48693,7 +48837,7 @@ l0:
 			goto l1
 		}
 		t3 := int32(load32(mem, uint64(uint32(v6))+84))
-		t4 := m._rlk_error(t3, i32(-1), i32(41843), i32(0))
+		t4 := m._rlk_error(t3, i32(-1), i32(42268), i32(0))
 		mem = m.memory
 		v5 = t4
 	}
@@ -48709,7 +48853,7 @@ l1:
 				if v1 != 0 {
 					goto l3
 				}
-				t6 := m._rlk_error(v5, i32(-1), i32(42694), i32(0))
+				t6 := m._rlk_error(v5, i32(-1), i32(43119), i32(0))
 				mem = m.memory
 				v5 = t6
 				goto l4
@@ -48805,7 +48949,7 @@ l1:
 			store64(mem, uint64(uint32(v8))+4, uint64(t21))
 			t22 := int32(load32(mem, uint32(v1+i32(128))))
 			store32(mem, uint32(v8+i32(12)), uint32(t22))
-			m._rlk_slots_init(v8+i32(80), v1+i32(272), i32(53524), v8+i32(204), v4)
+			m._rlk_slots_init(v8+i32(80), v1+i32(272), i32(54116), v8+i32(204), v4)
 			mem = m.memory
 			t23 := int32(load32(mem, uint64(uint32(v6))+68))
 			store32(mem, uint64(uint32(v8))+40, uint32(t23))
@@ -49126,7 +49270,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 		}
 		t0 := int32(mem[uint64(uint32(v0))+65])
 		if t0 != 0 {
-			m.___assert_fail(i32(51783), i32(39368), i32(351), i32(36245))
+			m.___assert_fail(i32(52204), i32(39726), i32(351), i32(36499))
 			panic("unreachable")
 		}
 		{
@@ -49206,7 +49350,7 @@ func (m *Module) _redlock_semaphore_free(v0 int32) {
 	}
 	return
 l4:
-	m.___assert_fail(i32(51580), i32(39368), i32(352), i32(36245))
+	m.___assert_fail(i32(52001), i32(39726), i32(352), i32(36499))
 	panic("unreachable")
 }
 func (m *Module) _redlock_semaphore_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -49885,7 +50029,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		m._rlk_restart_guard_run_script(v0, i32(83), i32(26297), v1+i32(24), i32(2))
+		m._rlk_restart_guard_run_script(v0, i32(83), i32(26551), v1+i32(24), i32(2))
 	}
 l1:
 	m.___stack_pointer = v1 + i32(96)
@@ -49904,7 +50048,7 @@ func (m *Module) _decide(v0 int32) {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+272))
+		t3 := int32(load32(mem, uint64(uint32(v0))+304))
 		v3 = t3
 		v4 = v2
 		v5 = i32(0)
@@ -49959,7 +50103,7 @@ func (m *Module) _decide(v0 int32) {
 		v3 = i32(0)
 	l5:
 		{
-			t12 := int32(load32(mem, uint64(uint32(v0))+272))
+			t12 := int32(load32(mem, uint64(uint32(v0))+304))
 			v7 = t12 + v3
 			t13 := int32(load32(mem, uint32(v7+i32(1680))))
 			if t13 == 0 {
@@ -50002,7 +50146,7 @@ func (m *Module) _decide(v0 int32) {
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
-				m._rlk_restart_guard_run_script(v7, i32(83), i32(26297), v1+i32(40), i32(2))
+				m._rlk_restart_guard_run_script(v7, i32(83), i32(26551), v1+i32(40), i32(2))
 				mem = m.memory
 				goto l3
 			}
@@ -50071,19 +50215,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					v4 = t9
 					t10 := int32(load32(mem, uint64(uint32(v4))+40))
 					v1 = t10
-					t11 := int32(load32(mem, uint64(uint32(v4))+300))
+					t11 := int32(load32(mem, uint64(uint32(v4))+332))
 					t12 := v3
 					v4 = t11
-					t13 := m._strstr(v4, i32(30642))
+					t13 := m._strstr(v4, i32(30896))
 					mem = m.memory
 					v5 = t13
 					v6 = v5 + i32(19)
 					store32(mem, uint64(uint32(t12))+52, uint32(v6))
 					store32(mem, uint64(uint32(v3))+48, uint32(v4))
-					store32(mem, uint64(uint32(v3))+44, uint32(i32(47275)))
-					store32(mem, uint64(uint32(v3))+40, uint32(i32(47275)))
-					store32(mem, uint64(uint32(v3))+36, uint32(i32(53536)))
-					store32(mem, uint64(uint32(v3))+32, uint32(i32(41889)))
+					store32(mem, uint64(uint32(v3))+44, uint32(i32(47707)))
+					store32(mem, uint64(uint32(v3))+40, uint32(i32(47707)))
+					store32(mem, uint64(uint32(v3))+36, uint32(i32(54128)))
+					store32(mem, uint64(uint32(v3))+32, uint32(i32(42314)))
 					store32(mem, uint64(uint32(v3))+16, uint32(v5-v4))
 					store64(mem, uint64(uint32(v3))+8, uint64(i64(0x100000001)))
 					store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
@@ -50120,12 +50264,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
-					t27 := m._strcmp(t26, i32(38051))
+					t27 := m._strcmp(t26, i32(38366))
 					mem = m.memory
 					if t27 != 0 {
 						goto l5
 					}
-					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(38211), i32(0))
+					m._rlk_node_error_set(v0+i32(3804), i32(1), i32(38526), i32(0))
 					mem = m.memory
 					mem[uint32(v0+i32(3800))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -50179,7 +50323,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 			goto l0
 		}
 		t3 := int32(load32(mem, uint64(uint32(v1))+28))
-		t4 := m._strstr(t3, i32(37327))
+		t4 := m._strstr(t3, i32(37581))
 		mem = m.memory
 		if t4 == 0 {
 			goto l0
@@ -50187,7 +50331,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(17627), v3)
+		m._rlk_node_error_set(v0+i32(3804), i32(25), i32(17751), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -50241,7 +50385,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(41889))
+		m._rlk_link_unexpected(v0, i32(42314))
 		mem = m.memory
 		goto l0
 	l4:
@@ -50263,7 +50407,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
 			v4 = t9
-			t10 := m._strcmp(v4, i32(47275))
+			t10 := m._strcmp(v4, i32(47707))
 			mem = m.memory
 			if t10 != 0 {
 				goto l6
@@ -50279,19 +50423,19 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		v5 = t12
 		t13 := int32(load32(mem, uint64(uint32(v5))+40))
 		v1 = t13
-		t14 := int32(load32(mem, uint64(uint32(v5))+300))
+		t14 := int32(load32(mem, uint64(uint32(v5))+332))
 		t15 := v3
 		v5 = t14
-		t16 := m._strstr(v5, i32(30642))
+		t16 := m._strstr(v5, i32(30896))
 		mem = m.memory
 		v6 = t16
 		v7 = v6 + i32(19)
 		store32(mem, uint64(uint32(t15))+52, uint32(v7))
 		store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
-		store32(mem, uint64(uint32(v3))+40, uint32(i32(47275)))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(53536)))
-		store32(mem, uint64(uint32(v3))+32, uint32(i32(41889)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(47707)))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(54128)))
+		store32(mem, uint64(uint32(v3))+32, uint32(i32(42314)))
 		store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
 		store64(mem, uint32(v3), uint64(i64(0x2a400000004)))
 		t17 := m._strlen(v4)
@@ -50378,7 +50522,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 					}
 					store32(mem, uint64(uint32(v1))+4, uint32(v3))
 					store32(mem, uint32(v1), uint32(i32(63)))
-					_ = m._snprintf(v0+i32(2710), i32(64), i32(17666), v1)
+					_ = m._snprintf(v0+i32(2710), i32(64), i32(17790), v1)
 					mem = m.memory
 					goto l1
 				}
@@ -50391,7 +50535,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 					{
 						t4 := int32(load32(mem, uint32(v0)))
 						v5 = t4
-						t5 := int32(load32(mem, uint64(uint32(v5))+276))
+						t5 := int32(load32(mem, uint64(uint32(v5))+308))
 						v4 = t5
 						if v4 != 0 {
 							goto l4
@@ -50400,7 +50544,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 						mem = m.memory
 						t7 := v5
 						v4 = t6
-						store32(mem, uint64(uint32(t7))+276, uint32(v4))
+						store32(mem, uint64(uint32(t7))+308, uint32(v4))
 						if v4 != 0 {
 							goto l4
 						}
@@ -50493,7 +50637,7 @@ func (m *Module) _rlk_link_connect(v0 int32) {
 	l8:
 		store32(mem, uint64(uint32(v0))+3740, uint32(v4))
 		store32(mem, uint64(uint32(v1))+16, uint32(v3))
-		m._rlk_node_error_set(v2, i32(7), i32(18607), v1+i32(16))
+		m._rlk_node_error_set(v2, i32(7), i32(18814), v1+i32(16))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+5616))
 		m._rlk_link_fail(v0, t34, v0+i32(5620))
@@ -50515,7 +50659,7 @@ func (m *Module) _on_lookups_answered(v0 int32) {
 	l3:
 		{
 			{
-				t2 := int32(load32(mem, uint64(uint32(v0))+272))
+				t2 := int32(load32(mem, uint64(uint32(v0))+304))
 				v3 = t2 + v1
 				t3 := int32(load32(mem, uint32(v3+i32(2704))))
 				v4 = t3
@@ -50581,7 +50725,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(18780), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(19034), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -50617,7 +50761,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(3740)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(5616), i32(7), i32(18607), v2)
+		m._rlk_node_error_set(v0+i32(5616), i32(7), i32(18814), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+5616))
 		m._rlk_link_fail(v0, t12, v0+i32(5620))
@@ -50657,7 +50801,7 @@ func (m *Module) _connect_to_next(v0 int32) {
 l0:
 	mem[uint32(v0+i32(3744))] = byte(v1)
 	{
-		t5 := m._rlk_dial(v0, i32(54216), v0+i32(1960), v0+i32(5616))
+		t5 := m._rlk_dial(v0, i32(54808), v0+i32(1960), v0+i32(5616))
 		mem = m.memory
 		v1 = t5
 		if v1 != 0 {
@@ -50872,7 +51016,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 		l2:
 			store32(mem, uint64(uint32(v3))+3740, uint32(v0))
 			store32(mem, uint32(v2), uint32(i32(13861)))
-			m._rlk_node_error_set(v3+i32(5616), i32(7), i32(18607), v2)
+			m._rlk_node_error_set(v3+i32(5616), i32(7), i32(18814), v2)
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v3))+5616))
 			m._rlk_link_fail(v3, t9, v3+i32(5620))
@@ -50890,7 +51034,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				if t10 == 0 {
 					goto l4
 				}
-				m._rlk_node_error_set(v3+i32(5616), i32(1), i32(33001), i32(0))
+				m._rlk_node_error_set(v3+i32(5616), i32(1), i32(33255), i32(0))
 				mem = m.memory
 				goto l5
 			}
@@ -50946,7 +51090,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(54228))
+	m._rlk_link_lost(v0, i32(54820))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -50983,7 +51127,7 @@ func (m *Module) _rlk_links_close(v0 int32) {
 		v2 = i32(0)
 	l1:
 		{
-			t2 := int32(load32(mem, uint64(uint32(v0))+272))
+			t2 := int32(load32(mem, uint64(uint32(v0))+304))
 			m._rlk_link_forget_lookup(t2 + v1)
 			mem = m.memory
 			v1 = v1 + i32(6728)
@@ -50997,14 +51141,14 @@ func (m *Module) _rlk_links_close(v0 int32) {
 	}
 l0:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v0))+276))
+		t5 := int32(load32(mem, uint64(uint32(v0))+308))
 		v1 = t5
 		if v1 == 0 {
 			return
 		}
 		m._rlk_resolver_close(v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+276, uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+308, uint32(i32(0)))
 	}
 }
 func (m *Module) _on_ready(v0 int32) {
@@ -51035,7 +51179,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -51046,14 +51190,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(30546)
+			v4 = i32(30800)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -51090,14 +51234,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(54432)
+			v4 = i32(55024)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -51115,9 +51259,9 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(52682)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(52256)))
+			store32(mem, uint32(v0), uint32(i32(52682)))
 		l16:
 			v7 = i32(0)
 			{
@@ -51163,7 +51307,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(36725)
+					v4 = i32(36979)
 					goto l9
 				}
 			l15:
@@ -51198,7 +51342,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(54432)
+				p29 = i32(55024)
 			}
 			v4 = p29
 		}
@@ -51285,7 +51429,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(52256)
+		p1 := i32(52682)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -51458,8 +51602,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(52256)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(52256)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(52682)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(52682)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -51467,17 +51611,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+33367))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+33621))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+33359))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+33613))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+33351))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+33605))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+33343))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+33597))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+33335))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+33589))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+33327))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+33581))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -51491,11 +51635,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+52009])
+		t14 := int32(mem[uint64(uint32(i32(0)))+52435])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+52001))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+0xcccb))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+51993))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+0xccc3))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -51541,7 +51685,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(18570), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(18777), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -51643,7 +51787,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(36802)
+						v7 = i32(37056)
 						if v4 == 0 {
 							goto l2
 						}
@@ -51681,7 +51825,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(35116)
+					v7 = i32(35370)
 					if v4 == 0 {
 						goto l2
 					}
@@ -51707,7 +51851,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(18635), v2)
+		m._rlk_node_error_set(v1, t12, i32(18842), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -51827,7 +51971,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+32, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(42314))
+			t4 := m._rlk_wire_is_error(v1, i32(42739))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -51860,7 +52004,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(41902))
+				t7 := m._strcmp(t6, i32(42327))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -51868,7 +52012,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -51925,14 +52069,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -51973,7 +52117,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+						store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -51996,7 +52140,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -52072,7 +52216,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -52081,7 +52225,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -52095,7 +52239,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t44 := int32(load32(mem, uint64(uint32(v2))+32))
 		var p45 int32
-		if t44 != i32(54512) {
+		if t44 != i32(55104) {
 			p45 = 1
 		}
 		v1 = p45
@@ -52136,7 +52280,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -52189,7 +52333,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -52208,13 +52352,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+36, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+32, uint32(i32(54544)))
+			store32(mem, uint64(uint32(v2))+32, uint32(i32(55136)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -52231,7 +52375,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -52400,7 +52544,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l9
 						default:
 							store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+							store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 							v0 = i32(6)
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l9
@@ -52438,7 +52582,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 							goto l13
 						}
 						t17 := int32(load32(mem, uint64(uint32(v1))+28))
-						t18 := m._strcmp(t17, i32(41902))
+						t18 := m._strcmp(t17, i32(42327))
 						mem = m.memory
 						if t18 != 0 {
 							goto l13
@@ -52454,7 +52598,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 					}
 				l13:
 					store32(mem, uint64(uint32(v2))+36, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+32, uint32(i32(54512)))
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(55104)))
 					v0 = i32(6)
 					store32(mem, uint32(v2), uint32(i32(6)))
 					v1 = i32(0)
@@ -52482,13 +52626,13 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint64(uint32(v1))+28))
 		v0 = t4
-		t5 := m._rlk_wire_is_error(v0, i32(41127))
+		t5 := m._rlk_wire_is_error(v0, i32(41552))
 		mem = m.memory
 		if t5 == 0 {
 			goto l3
 		}
 		v3 = i32(4)
-		t6 := m._strstr(v0, i32(51308))
+		t6 := m._strstr(v0, i32(51729))
 		mem = m.memory
 		if t6 == 0 {
 			goto l2
@@ -52514,6 +52658,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
+	_rlk_socket_prepare()
 	mem := m.memory
 	{
 		{
@@ -52569,7 +52714,7 @@ l1:
 			mem = m.memory
 			v2 = t9
 			store32(mem, uint32(v4), uint32(v0))
-			m._rlk_node_error_set(v3, v2, i32(18780), v4)
+			m._rlk_node_error_set(v3, v2, i32(19034), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -52604,9 +52749,9 @@ l4:
 	return v6
 }
 func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
-	var v5 int32
+	var v5, v6, v7 int32
 	t0 := m.___stack_pointer
-	v5 = t0 - i32(224)
+	v5 = t0 - i32(416)
 	m.___stack_pointer = v5
 	mem := m.memory
 	{
@@ -52620,21 +52765,21 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 == 0 {
 						goto l1
 					}
-					v2 = v1 + i32(8)
+					v1 = v1 + i32(8)
 					goto l2
 				}
 			l1:
-				t2 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+				t2 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 				t3 := m._strerror(t2)
 				mem = m.memory
-				v2 = t3
+				v1 = t3
 			}
 		l2:
-			t4 := m._rlk_node_error_classify(v2)
+			t4 := m._rlk_node_error_classify(v1)
 			mem = m.memory
-			v1 = t4
-			store32(mem, uint64(uint32(v5))+16, uint32(v2))
-			m._rlk_node_error_set(v4, v1, i32(18780), v5+i32(16))
+			v2 = t4
+			store32(mem, uint64(uint32(v5))+16, uint32(v1))
+			m._rlk_node_error_set(v4, v2, i32(19034), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -52646,24 +52791,31 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 		}
 		{
 			t6 := int32(load32(mem, uint32(v0)))
-			t7 := _rlk_tls_renew(t6+i32(112), v5+i32(32), i32(192))
+			v6 = t6
+			t7 := m._rlk_tls_renew(v6+i32(112), v5+i32(32), i32(384))
 			mem = m.memory
-			if t7 == 0 {
-				goto l5
+			switch t7 + i32(-1) {
+			default:
+				goto l7
+			case 0:
+				v7 = v6 + i32(9480)
+				t8 := int32(load32(mem, uint32(v7)))
+				store32(mem, uint32(v7), uint32(t8+i32(1)))
+				t9 := int32(load32(mem, uint64(uint32(v6))+40))
+				m._rlk_trace(t9, i32(38964), i32(0))
+				mem = m.memory
+				goto l7
+			case 1:
+				t10 := int32(load32(mem, uint64(uint32(v6))+40))
+				v7 = t10
+				store32(mem, uint32(v5), uint32(v5+i32(32)))
+				m._rlk_trace(v7, i32(38310), v5)
+				mem = m.memory
+				m._rlk_warn_of_tls_files(v6, v5+i32(32))
+				mem = m.memory
 			}
-			t8 := int32(load32(mem, uint32(v0)))
-			t9 := int32(load32(mem, uint64(uint32(t8))+40))
-			v2 = t9
-			store32(mem, uint32(v5), uint32(v5+i32(32)))
-			m._rlk_trace(v2, i32(18693), v5)
-			mem = m.memory
 		}
-	l5:
-		v2 = i32(1)
-		t10 := int32(load32(mem, uint64(uint32(v0))+8))
-		if t10 != i32(1) {
-			goto l4
-		}
+	l7:
 		t11 := int32(load32(mem, uint32(v0)))
 		t12 := m._rlk_tls_start(t11+i32(112), v3, v1, v0+i32(12), v4+i32(4), i32(192))
 		mem = m.memory
@@ -52675,14 +52827,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 l3:
 	v2 = i32(0)
 l4:
-	m.___stack_pointer = v5 + i32(224)
+	m.___stack_pointer = v5 + i32(416)
 	return v2
 }
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(43513)))
-	store32(mem, uint32(v2), uint32(i32(40802)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(43941)))
+	store32(mem, uint32(v2), uint32(i32(41227)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -52690,7 +52842,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(41932)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(42357)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -52706,7 +52858,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(42329)))
+	store32(mem, uint32(v2), uint32(i32(42754)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -52717,7 +52869,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(41932)))
+			store32(mem, uint32(v1), uint32(i32(42357)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -52748,7 +52900,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(54608)
+		v0 = i32(55200)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -52792,14 +52944,14 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		v7 = v1 + i32(8)
-		p3 := i32(38070)
+		p3 := i32(38385)
 		if v6 != 0 {
 			p3 = v7
 		}
 		v2 = p3
 		t4 := m._strlen(v2)
 		m._rlk_server_text(v0, v5+i32(16), i32(192), v2, t4)
-		v2 = i32(52256)
+		v2 = i32(52682)
 		t5 := m._rlk_node_error_classify(v5 + i32(16))
 		v6 = t5
 		{
@@ -52819,18 +52971,18 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 				if t8 != i32(4) {
 					goto l2
 				}
-				t9 := m._strstr(v7, i32(43246))
+				t9 := m._strstr(v7, i32(43674))
 				if t9 == 0 {
 					goto l1
 				}
 			}
 		l2:
-			v2 = i32(47382)
+			v2 = i32(47814)
 		}
 	l1:
 		store32(m.memory, uint64(uint32(v5))+4, uint32(v2))
 		store32(m.memory, uint32(v5), uint32(v5+i32(16)))
-		m._rlk_node_error_set(v4, v6, i32(17955), v5)
+		m._rlk_node_error_set(v4, v6, i32(18162), v5)
 	}
 l0:
 	m.___stack_pointer = v5 + i32(208)
@@ -52848,7 +53000,7 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(32247), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(32501), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -52914,7 +53066,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(54724))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(55316))))
 			return t2
 		}
 	l0:
@@ -52929,7 +53081,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(54744))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(55336))))
 			return t5
 		}
 	l2:
@@ -53451,7 +53603,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(40300)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(40725)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -53537,13 +53689,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(41889)
+				p6 := i32(42314)
 				if v5 != 0 {
-					p6 = i32(42596)
+					p6 = i32(43021)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(55328) + v4<<3
+				v6 = i32(55920) + v4<<3
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -53777,9 +53929,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(47275)
+					p54 := i32(47707)
 					if t53 == i32(2) {
-						p54 = i32(45320)
+						p54 = i32(45748)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -53806,25 +53958,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(42269)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(42694)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(40008)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(40433)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(42319)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(31778)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(42744)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(32032)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(40282)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(40707)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(41153)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(41578)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -53834,15 +53986,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(39797)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(39794)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(40155)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(40152)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(40289)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(40714)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -53934,7 +54086,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(31739), i32(39405), i32(489), i32(36388))
+			m.___assert_fail(i32(31993), i32(39763), i32(489), i32(36642))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -53952,13 +54104,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(41889)
+				p191 := i32(42314)
 				if v5 != 0 {
-					p191 = i32(42596)
+					p191 = i32(43021)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(55328) + v4<<3
+				v10 = i32(55920) + v4<<3
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -53970,7 +54122,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(43513)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(43941)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -53978,7 +54130,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(45320)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(45748)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -53987,7 +54139,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(31785)
+				v10 = i32(32039)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -53999,13 +54151,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(41889)
+			p79 := i32(42314)
 			if v5 != 0 {
-				p79 = i32(42596)
+				p79 = i32(43021)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(55328) + v4<<3
+			v6 = i32(55920) + v4<<3
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -54026,7 +54178,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(34927)
+				v6 = i32(35181)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -54034,7 +54186,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(36464)
+					p87 = i32(36718)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -54444,13 +54596,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(47275)
+									p166 := i32(47707)
 									if v10 == i32(3) {
-										p166 = i32(43513)
+										p166 = i32(43941)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(45320)
+										p167 = i32(45748)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -54485,9 +54637,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(47275)
+							p156 := i32(47707)
 							if v13 == i32(2) {
-								p156 = i32(45320)
+								p156 = i32(45748)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -54621,19 +54773,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(40289)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(40714)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(31785)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(32039)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(39797)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(40155)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(45320)
+		v10 = i32(45748)
 		v13 = i32(2)
-		v6 = i32(39794)
+		v6 = i32(40152)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -54728,40 +54880,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(54704))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(55296))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54704))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(55296))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54704))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54704))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54704))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54704))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54704))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54704))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(54704))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(55296))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(54704))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(55296))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(54704))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(54704))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(54704))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(54704))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(54704))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(54704))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(55296))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -54868,21 +55020,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+54664))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+55256))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+54656))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+55248))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+54648))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+55240))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+54640))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+55232))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+54696))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+55288))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+54688))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+55280))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+54680))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+55272))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+54672))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+55264))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -54915,15 +55067,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(39794)))
-			v6 = i32(39797)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(39797)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(40152)))
+			v6 = i32(40155)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(40155)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(40769)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(40769)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(39794)))
+			v6 = i32(41194)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(41194)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(40152)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -54937,9 +55089,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(40769)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(40769)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(40311)))
+			v6 = i32(41194)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(41194)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(40736)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -54956,7 +55108,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(40300)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(40725)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -55093,7 +55245,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(32198)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(32452)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -55745,7 +55897,7 @@ l0:
 											if uint32(v5) < uint32(i32(5)) {
 												goto l3
 											}
-											t13 := m._memcmp(v8, i32(52248), i32(5))
+											t13 := m._memcmp(v8, i32(52674), i32(5))
 											mem = m.memory
 											if t13 != 0 {
 												goto l3
@@ -55753,10 +55905,10 @@ l0:
 											v5 = i32(5)
 											store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 											store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-											t14 := int32(mem[uint64(uint32(i32(0)))+41904])
+											t14 := int32(mem[uint64(uint32(i32(0)))+42329])
 											mem[uint32(v0+i32(178))] = byte(t14)
 											v8 = v0 + i32(176)
-											t15 := int32(load16(mem, uint64(uint32(i32(0)))+41902))
+											t15 := int32(load16(mem, uint64(uint32(i32(0)))+42327))
 											store16(mem, uint32(v8), uint16(t15))
 											store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 											store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -55925,7 +56077,7 @@ l0:
 					l11:
 						t49 := int32(load32(mem, uint64(uint32(v6))+176))
 						t50 := int32(load32(mem, uint32(t49)))
-						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(54768), i32(28))
+						t51 := m.t0[uint(t50)].(func(int32, int32, int32) int32)(v3+i32(16), i32(55360), i32(28))
 						mem = m.memory
 						t52 := v3
 						v7 = t51
@@ -56032,7 +56184,7 @@ l0:
 				l20:
 					store32(mem, uint32(v3), uint32(v5))
 					v6 = v0 + i32(568)
-					_ = m._snprintf(v6, i32(128), i32(18780), v3)
+					_ = m._snprintf(v6, i32(128), i32(19034), v3)
 					mem = m.memory
 					t78 := int32(load32(mem, uint64(uint32(v3))+12))
 					m._rlk_slots_free(t78)
@@ -56090,7 +56242,7 @@ l0:
 	l22:
 		p90 := i32(0)
 		if uint32(v7) > uint32(v6) {
-			p90 = i32(32198)
+			p90 = i32(32452)
 		}
 		v6 = p90
 	}
@@ -56409,7 +56561,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(64648))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(65256))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -56675,7 +56827,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(18780), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(19034), v1)
 				mem = m.memory
 			}
 		l7:
@@ -57242,7 +57394,7 @@ l1:
 			v5 = t26
 			store32(mem, uint64(uint32(v5))+4, uint32(i32(4)))
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(18780), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(19034), v1)
 			mem = m.memory
 			t28 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t28)
@@ -57464,7 +57616,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(64)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(41153)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(41578)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -57485,7 +57637,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(42319)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(42744)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -57512,11 +57664,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(55328)))+128))
+	t1 := int32(load32(mem, uint64(uint32(i32(55920)))+128))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(41889)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(42314)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -57552,7 +57704,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(39119), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(39477), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -57638,12 +57790,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(32336))
+		t7 := m._strcmp(v1, i32(32590))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(33364))
+		t8 := m._strcmp(v1, i32(33618))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -57731,7 +57883,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(5616), v1, i32(18780), v3)
+	m._rlk_node_error_set(v0+i32(5616), v1, i32(19034), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57801,11 +57953,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(5620) == i32(32288) {
+		if v0+i32(5620) == i32(32542) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(32288)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v3)
+		store32(mem, uint32(v3), uint32(i32(32542)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(19034), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57850,11 +58002,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(5620) == i32(32288) {
+		if v0+i32(5620) == i32(32542) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(32288)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v5)
+		store32(mem, uint32(v5), uint32(i32(32542)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(19034), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -57905,7 +58057,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(18780), v2)
+		m._rlk_node_error_set(v1, t1, i32(19034), v2)
 		mem = m.memory
 	}
 l0:
@@ -57922,7 +58074,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(5616), i32(10), i32(18176), v2)
+	m._rlk_node_error_set(v0+i32(5616), i32(10), i32(18383), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(3784))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -57977,12 +58129,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
 					v5 = t6
-					t7 := m._rlk_wire_is_error(v5, i32(41127))
+					t7 := m._rlk_wire_is_error(v5, i32(41552))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
 					}
-					t8 := m._strstr(v5, i32(51390))
+					t8 := m._strstr(v5, i32(51811))
 					mem = m.memory
 					if t8 == 0 {
 						goto l3
@@ -57992,7 +58144,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t9 := int32(load32(mem, uint64(uint32(v1))+28))
-				t10 := m._rlk_wire_is_error(t9, i32(40263))
+				t10 := m._rlk_wire_is_error(t9, i32(40688))
 				mem = m.memory
 				if t10 == 0 {
 					goto l2
@@ -58072,11 +58224,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l9:
-					if v4+i32(5620) == i32(32288) {
+					if v4+i32(5620) == i32(32542) {
 						goto l10
 					}
-					store32(mem, uint32(v3), uint32(i32(32288)))
-					m._rlk_node_error_set(v4+i32(5616), i32(1), i32(18780), v3)
+					store32(mem, uint32(v3), uint32(i32(32542)))
+					m._rlk_node_error_set(v4+i32(5616), i32(1), i32(19034), v3)
 					mem = m.memory
 				l10:
 					mem[uint64(uint32(v4))+3784] = byte(i32(1))
@@ -58243,7 +58395,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p75 = i32(1)
 					}
-					m._rlk_node_error_set(t76, p75, i32(18780), v3+i32(32))
+					m._rlk_node_error_set(t76, p75, i32(19034), v3+i32(32))
 					mem = m.memory
 				}
 			l21:
@@ -58351,10 +58503,10 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t104+i32(96), v4+i32(3752))
 			mem = m.memory
 			t105 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_error_codes_add(v4+i32(5812), t105, i32(54800))
+			m._rlk_error_codes_add(v4+i32(5812), t105, i32(55392))
 			mem = m.memory
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t106, i32(54804))
+			m._rlk_node_down(t106, i32(55396))
 			mem = m.memory
 			goto l0
 		}
@@ -58366,22 +58518,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t108 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t108
-			t109 := m._rlk_wire_is_error(v2, i32(39785))
+			t109 := m._rlk_wire_is_error(v2, i32(40143))
 			mem = m.memory
 			if t109 != 0 {
 				goto l27
 			}
-			t110 := m._rlk_wire_is_error(v2, i32(42274))
+			t110 := m._rlk_wire_is_error(v2, i32(42699))
 			mem = m.memory
 			if t110 != 0 {
 				goto l27
 			}
-			t111 := m._rlk_wire_is_error(v2, i32(40901))
+			t111 := m._rlk_wire_is_error(v2, i32(41326))
 			mem = m.memory
 			if t111 != 0 {
 				goto l27
 			}
-			t112 := m._rlk_wire_is_error(v2, i32(42494))
+			t112 := m._rlk_wire_is_error(v2, i32(42919))
 			mem = m.memory
 			if t112 != 0 {
 				goto l27
@@ -58390,12 +58542,12 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v0 = t113
 			{
 				{
-					t114 := m._rlk_wire_is_error(v2, i32(42381))
+					t114 := m._rlk_wire_is_error(v2, i32(42806))
 					mem = m.memory
 					if t114 != 0 {
 						goto l28
 					}
-					t115 := m._rlk_wire_is_error(v2, i32(40889))
+					t115 := m._rlk_wire_is_error(v2, i32(41314))
 					mem = m.memory
 					if t115 == 0 {
 						goto l29
@@ -58451,7 +58603,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t131 != 0 {
 				goto l0
 			}
-			t132 := m._forbids(v2, i32(51308))
+			t132 := m._forbids(v2, i32(51729))
 			mem = m.memory
 			if t132 == 0 {
 				goto l0
@@ -58472,7 +58624,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l32
 			}
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			m._rlk_node_error_set(v4+i32(5616), v2, i32(18780), v3+i32(16))
+			m._rlk_node_error_set(v4+i32(5616), v2, i32(19034), v3+i32(16))
 			mem = m.memory
 		}
 	l32:
@@ -58488,7 +58640,7 @@ func (m *Module) _forbids(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(41127))
+		t0 := m._rlk_wire_is_error(v0, i32(41552))
 		if t0 == 0 {
 			goto l0
 		}
@@ -58651,11 +58803,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(5620) == i32(32288) {
+		if v0+i32(5620) == i32(32542) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(32288)))
-		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(18780), v2)
+		store32(mem, uint32(v2), uint32(i32(32542)))
+		m._rlk_node_error_set(v0+i32(5616), i32(1), i32(19034), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(3784))] = byte(i32(1))
@@ -58760,7 +58912,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			if v4 != i32(1) {
 				goto l0
 			}
-			t2 := m._rlk_dial(v3, i32(54996), v0+i32(8), v2+i32(8))
+			t2 := m._rlk_dial(v3, i32(55588), v0+i32(8), v2+i32(8))
 			mem = m.memory
 			t3 := v0
 			v5 = t2
@@ -58819,7 +58971,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn628(v0, v1 int32) {
+func (m *Module) fn630(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -58839,7 +58991,7 @@ func (m *Module) fn628(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn629(v0, v1 int32) {
+func (m *Module) fn631(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -58874,7 +59026,7 @@ func (m *Module) fn629(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn630(v0 int32) {
+func (m *Module) fn632(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -58882,7 +59034,7 @@ func (m *Module) fn630(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(113), i32(0), i32(55008), i32(14))
+		t1 := m._rlk_io_command(v0, i32(113), i32(0), i32(55600), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -58922,13 +59074,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(41905))
+				t3 := m._rlk_wire_is_error(t2, i32(42330))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(41127))
+				t5 := m._rlk_wire_is_error(t4, i32(41552))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -58972,7 +59124,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			v3 = v0 + i32(5152)
 			t1 := int32(load32(mem, uint32(v0)))
 			t2 := int32(load32(mem, uint64(uint32(v0))+1676))
-			t3 := m._rlk_credentials_get(v3, t1+i32(280), v0+i32(8), t2, v1+i32(8))
+			t3 := m._rlk_credentials_get(v3, t1+i32(312), v0+i32(8), t2, v1+i32(8))
 			mem = m.memory
 			if t3 != 0 {
 				goto l0
@@ -59004,7 +59156,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 	l2:
 		mem[uint32(v0+i32(3798))] = byte(v2)
 		t9 := int32(load32(mem, uint32(v0)))
-		t10 := int32(load32(mem, uint64(uint32(t9))+296))
+		t10 := int32(load32(mem, uint64(uint32(t9))+328))
 		t11 := m._rlk_dial_hello_args(v3, t10, v1+i32(208))
 		mem = m.memory
 		v2 = t11
@@ -59033,7 +59185,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(40802))
+				m._rlk_link_unexpected(v0, i32(41227))
 				goto l0
 			case 0, 4:
 				{
@@ -59094,36 +59246,36 @@ func (m *Module) _send_facts(v0 int32) {
 		store32(mem, uint32(v1), uint32(v3))
 		_ = m._snprintf(v1+i32(80), i32(16), i32(11194), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(40304)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(40729)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(117), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(29066)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(40884)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(29320)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(41309)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(9997)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(40884)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(41309)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(30662)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(40884)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(30916)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(41309)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(36452)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(40884)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(36706)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(41309)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+36, uint32(i32(15160)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(40884)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(41309)))
 	m._rlk_link_ask(v0, i32(118), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(35281)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(48445)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(40300)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(42290)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(35535)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(48907)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(40725)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(42715)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -59146,7 +59298,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(41932))
+			m._rlk_link_unexpected(v0, i32(42357))
 			return
 		}
 	l1:
@@ -59177,7 +59329,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(40304))
+			m._rlk_link_unexpected(v0, i32(40729))
 			return
 		}
 	l1:
@@ -59186,7 +59338,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 				goto l2
 			}
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._strstr(t2, i32(37354))
+			t3 := m._strstr(t2, i32(37608))
 			if t3 == 0 {
 				goto l3
 			}
@@ -59212,7 +59364,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(40884))
+				m._rlk_link_unexpected(v0, i32(41309))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -59248,7 +59400,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(40293))
+				m._rlk_link_unexpected(v0, i32(40718))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -59369,12 +59521,12 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t18
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(28819), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(29073), v1+i32(32))
 				mem = m.memory
 				goto l6
 			}
 		l7:
-			t19 := int32(mem[uint64(uint32(v4))+10473])
+			t19 := int32(mem[uint64(uint32(v4))+10513])
 			if t19 == 0 {
 				goto l6
 			}
@@ -59386,7 +59538,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t21
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(18729), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(18983), v1+i32(16))
 			mem = m.memory
 		}
 	l6:
@@ -59396,7 +59548,7 @@ func (m *Module) _go_on(v0 int32) {
 				goto l8
 			}
 			t23 := int32(load32(mem, uint32(v0)))
-			t24 := int32(load32(mem, uint64(uint32(t23))+300))
+			t24 := int32(load32(mem, uint64(uint32(t23))+332))
 			v2 = t24
 			t25 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
@@ -59419,9 +59571,9 @@ func (m *Module) _go_on(v0 int32) {
 				p28 = i32(0)
 			}
 			store32(mem, uint32(t29), uint32(p28))
-			_ = m._snprintf(v1+i32(48), i32(202), i32(17883), v1)
+			_ = m._snprintf(v1+i32(48), i32(202), i32(18090), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+40, uint32(i32(41153)))
+			store32(mem, uint64(uint32(v1))+40, uint32(i32(41578)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 			m._rlk_link_ask(v0, i32(120), i32(2), v1+i32(40), i32(0))
 			mem = m.memory
@@ -59429,7 +59581,7 @@ func (m *Module) _go_on(v0 int32) {
 	l8:
 		{
 			t31 := int32(load32(mem, uint32(v0)))
-			t32 := int32(mem[uint64(uint32(t31))+10472])
+			t32 := int32(mem[uint64(uint32(t31))+10512])
 			if t32 == 0 {
 				goto l9
 			}
@@ -59473,7 +59625,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(4484), i32(192), i32(17666), v3)
+				_ = m._snprintf(v0+i32(4484), i32(192), i32(17790), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(4484), v1)
@@ -59489,28 +59641,28 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 	{
 		t0 := int32(load32(m.memory, uint32(v0)))
 		v3 = t0
-		t1 := int32(load32(m.memory, uint64(uint32(v3))+304))
+		t1 := int32(load32(m.memory, uint64(uint32(v3))+336))
 		if t1 == i32(2) {
 			goto l0
 		}
-		t2 := int32(m.memory[uint64(uint32(v3))+10472])
+		t2 := int32(m.memory[uint64(uint32(v3))+10512])
 		if t2 != 0 {
 			goto l0
 		}
 		_ = m._write_own_line(v3, v0)
-		t4 := int32(load32(m.memory, uint64(uint32(v3))+304))
+		t4 := int32(load32(m.memory, uint64(uint32(v3))+336))
 		t6 := v1
-		p5 := v3 + i32(344)
+		p5 := v3 + i32(376)
 		if t4 == i32(3) {
-			p5 = i32(52256)
+			p5 = i32(52682)
 		}
 		store32(m.memory, uint32(t6), uint32(p5))
-		t7 := int32(load32(m.memory, uint64(uint32(v3))+296))
+		t7 := int32(load32(m.memory, uint64(uint32(v3))+328))
 		v3 = t7
 	l1:
 		{
 			v4 = v3
-			t8 := m._strstr(v4, i32(42746))
+			t8 := m._strstr(v4, i32(43171))
 			v2 = t8
 			v3 = v2 + i32(1)
 			if v2 != 0 {
@@ -59518,7 +59670,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 		}
 		store32(m.memory, uint64(uint32(v1))+4, uint32(v4))
-		v3 = i32(52256)
+		v3 = i32(52682)
 		{
 			t9 := int32(m.memory[uint32(v0+i32(3798))])
 			if t9 != 0 {
@@ -59527,7 +59679,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			t10 := m._rlk_server_info_is_cluster(v0)
 			p11 := i32(14624)
 			if t10 != 0 {
-				p11 = i32(52256)
+				p11 = i32(52682)
 			}
 			v3 = p11
 		}
@@ -59544,12 +59696,12 @@ func (m *Module) _write_own_line(v0, v1 int32) int32 {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+296))
+	t1 := int32(load32(mem, uint64(uint32(v0))+328))
 	v3 = t1
 l0:
 	{
 		v4 = v3
-		t2 := m._strstr(v4, i32(42746))
+		t2 := m._strstr(v4, i32(43171))
 		mem = m.memory
 		v5 = t2
 		v3 = v5 + i32(1)
@@ -59558,14 +59710,14 @@ l0:
 		}
 	}
 	v3 = v4 + i32(5)
-	t3 := m._strcspn(v3, i32(47430))
+	t3 := m._strcspn(v3, i32(47862))
 	mem = m.memory
 	v5 = t3
 	store32(mem, uint64(uint32(v2))+20, uint32(v3))
 	store32(mem, uint64(uint32(v2))+16, uint32(v5))
-	_ = m._snprintf(v2+i32(32), i32(72), i32(17666), v2+i32(16))
+	_ = m._snprintf(v2+i32(32), i32(72), i32(17790), v2+i32(16))
 	mem = m.memory
-	v5 = v0 + i32(344)
+	v5 = v0 + i32(376)
 	t5 := int32(load32(mem, uint64(uint32(v1))+4))
 	t6 := int32(load32(mem, uint64(uint32(t5))+4))
 	v3 = i32_shl(i32(1), t6)
@@ -59601,12 +59753,12 @@ l3:
 	v3 = int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l2:
 	store32(mem, uint32(v2), uint32(v3))
-	t10 := m._sprintf(v5, i32(51869), v2)
+	t10 := m._sprintf(v5, i32(52295), v2)
 	mem = m.memory
-	v7 = v0 + t10 + i32(344)
+	v7 = v0 + t10 + i32(376)
 	t11 := int32(load32(mem, uint64(uint32(v0))+40))
 	t12 := int32(load32(mem, uint64(uint32(t11))+8))
-	t13 := int32(load32(mem, uint32(v0+i32(308))))
+	t13 := int32(load32(mem, uint32(v0+i32(340))))
 	t14 := m._rlk_used_begin(v7, t12, t13)
 	mem = m.memory
 	v1 = t14
@@ -59627,7 +59779,7 @@ l2:
 				if i32_shr_u(t17, v5)&i32(1) == 0 {
 					goto l5
 				}
-				t18 := int32(load32(mem, uint64(uint32(v0))+272))
+				t18 := int32(load32(mem, uint64(uint32(v0))+304))
 				t19 := m._rlk_used_add(v1, v6<<24>>24, t18+v4, v2+i32(32))
 				mem = m.memory
 				v1 = t19
@@ -59658,7 +59810,7 @@ l2:
 				if i32_shr_u(t23, v5)&i32(1) == 0 {
 					goto l7
 				}
-				t24 := int32(load32(mem, uint64(uint32(v0))+272))
+				t24 := int32(load32(mem, uint64(uint32(v0))+304))
 				t25 := m._rlk_used_add(v1, v6<<24>>24, t24+v4, v2+i32(32))
 				mem = m.memory
 				v1 = t25
@@ -59803,7 +59955,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			if t28 != v1 {
 				goto l8
 			}
-			t29 := int32(load32(mem, uint64(uint32(v6))+304))
+			t29 := int32(load32(mem, uint64(uint32(v6))+336))
 			var p30 int32
 			if t29 != i32(3) {
 				p30 = 1
@@ -59834,7 +59986,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 		t42 := m.t0[uint(t41)].(func(int32) int64)(t39)
 		mem = m.memory
 		v9 = t42
-		t43 := int32(load32(mem, uint64(uint32(v8))+272))
+		t43 := int32(load32(mem, uint64(uint32(v8))+304))
 		t44 := m._write_own_line(v8, t43)
 		mem = m.memory
 		v2 = t44
@@ -59862,14 +60014,14 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				goto l12
 			}
 		l11:
-			v11 = v8 + i32(9152)
-			v12 = v8 + i32(8880)
-			v13 = v8 + i32(8608)
-			v14 = v8 + i32(8336)
-			v15 = v8 + i32(8064)
-			v16 = v8 + i32(7792)
-			v17 = v8 + i32(7520)
-			v18 = v8 + i32(7248)
+			v11 = v8 + i32(9184)
+			v12 = v8 + i32(8912)
+			v13 = v8 + i32(8640)
+			v14 = v8 + i32(8368)
+			v15 = v8 + i32(8096)
+			v16 = v8 + i32(7824)
+			v17 = v8 + i32(7552)
+			v18 = v8 + i32(7280)
 			v19 = v3 + i32(3280) | i32(1)
 			v20 = v3 + i32(2584) | i32(4)
 			v21 = v3 + i32(128) | i32(4)
@@ -59881,7 +60033,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			v10 = i32(0)
 		l57:
 			{
-				t49 := int32(load32(mem, uint64(uint32(v8))+272))
+				t49 := int32(load32(mem, uint64(uint32(v8))+304))
 				t50 := int32(load32(mem, uint32(t49+v24*i32(6728)+i32(5460))))
 				store32(mem, uint64(uint32(v3))+2580, uint32(t50))
 				{
@@ -59902,7 +60054,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							v4 = i32(1)
 						l18:
 							{
-								t53 := int32(load32(mem, uint64(uint32(v8))+272))
+								t53 := int32(load32(mem, uint64(uint32(v8))+304))
 								v0 = t53
 								store64(mem, uint64(uint32(v3))+2584, uint64(v1))
 								t54 := int32(load32(mem, uint32(v0+v6*i32(6728)+i32(5460))))
@@ -59940,7 +60092,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 								}
 							}
 						l14:
-							t60 := int32(load32(mem, uint64(uint32(v8))+304))
+							t60 := int32(load32(mem, uint64(uint32(v8))+336))
 							v25 = t60
 							t61 := int32(load32(mem, uint64(uint32(v8))+40))
 							v4 = t61
@@ -59972,7 +60124,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 								{
 									v0 = i32_shl(i32(1), v6)
 									v31 = v0 + i32(-1)
-									t66 := int32(load32(mem, uint64(uint32(v8))+272))
+									t66 := int32(load32(mem, uint64(uint32(v8))+304))
 									v32 = t66
 									{
 										{
@@ -60095,7 +60247,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 														if v33 != 0 {
 															goto l27
 														}
-														t92 := int32(load32(mem, uint64(uint32(v8))+272))
+														t92 := int32(load32(mem, uint64(uint32(v8))+304))
 														v32 = t92 + v34
 														t93 := int64(load64(mem, uint32(v32+i32(5480))))
 														t94 := int64(load64(mem, uint32(v32+i32(4000))))
@@ -60335,8 +60487,8 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							l38:
 								t144 := v23
 								v6 = v8 + v6*i32(272)
-								memory_copy(mem, uint32(t144), uint32(v6+i32(7257)), uint32(i32(256)))
-								mem[uint32(v6+i32(7256))] = byte(i32(1))
+								memory_copy(mem, uint32(t144), uint32(v6+i32(7289)), uint32(i32(256)))
+								mem[uint32(v6+i32(7288))] = byte(i32(1))
 							}
 						l39:
 							_ = m._rlk_objection(v3+i32(128), v3+i32(2584), v33, v3+i32(3280), i32(2048))
@@ -60355,13 +60507,13 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 									goto l40
 								}
 								t150 := v3
-								p149 := i32(52256)
+								p149 := i32(52682)
 								if v6 != 0 {
-									p149 = i32(52252)
+									p149 = i32(52678)
 								}
 								store32(mem, uint64(uint32(t150))+32, uint32(p149))
 								store32(mem, uint64(uint32(v3))+36, uint32(v3+i32(3280)))
-								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(17972), v3+i32(32))
+								_ = m._snprintf(v3+i32(528)+v6, i32(2048)-v6, i32(18179), v3+i32(32))
 								mem = m.memory
 							}
 						l40:
@@ -60411,7 +60563,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 							v33 = v3 + i32(3280)
 						l55:
 							{
-								t163 := m._strcspn(v33, i32(52252))
+								t163 := m._strcspn(v33, i32(52678))
 								mem = m.memory
 								v44 = t163
 								if uint32(v25) <= uint32(v40) {
@@ -60550,112 +60702,112 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t186 := int32(mem[uint32(v8+i32(7256))])
+				t186 := int32(mem[uint32(v8+i32(7288))])
 				if t186 == 0 {
 					goto l58
 				}
-				t187 := int64(load64(mem, uint64(uint32(v8))+7248))
+				t187 := int64(load64(mem, uint64(uint32(v8))+7280))
 				v7 = t187
 			}
 		l58:
-			mem[uint64(uint32(v8))+7256] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+7248, uint64(v7))
+			mem[uint64(uint32(v8))+7288] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+7280, uint64(v7))
 			{
-				t188 := int32(mem[uint32(v8+i32(7528))])
+				t188 := int32(mem[uint32(v8+i32(7560))])
 				if t188 == 0 {
 					goto l59
 				}
-				t189 := int64(load64(mem, uint64(uint32(v8))+7520))
+				t189 := int64(load64(mem, uint64(uint32(v8))+7552))
 				v1 = t189
 			}
 		l59:
-			mem[uint64(uint32(v8))+7528] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+7520, uint64(v1))
+			mem[uint64(uint32(v8))+7560] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+7552, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t190 := int32(mem[uint32(v8+i32(7800))])
+				t190 := int32(mem[uint32(v8+i32(7832))])
 				if t190 == 0 {
 					goto l60
 				}
-				t191 := int64(load64(mem, uint64(uint32(v8))+7792))
+				t191 := int64(load64(mem, uint64(uint32(v8))+7824))
 				v7 = t191
 			}
 		l60:
-			mem[uint64(uint32(v8))+7800] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+7792, uint64(v7))
+			mem[uint64(uint32(v8))+7832] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+7824, uint64(v7))
 			{
-				t192 := int32(mem[uint32(v8+i32(8072))])
+				t192 := int32(mem[uint32(v8+i32(8104))])
 				if t192 == 0 {
 					goto l61
 				}
-				t193 := int64(load64(mem, uint64(uint32(v8))+8064))
+				t193 := int64(load64(mem, uint64(uint32(v8))+8096))
 				v1 = t193
 			}
 		l61:
-			mem[uint64(uint32(v8))+8072] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+8064, uint64(v1))
+			mem[uint64(uint32(v8))+8104] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+8096, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t194 := int32(mem[uint32(v8+i32(8344))])
+				t194 := int32(mem[uint32(v8+i32(8376))])
 				if t194 == 0 {
 					goto l62
 				}
-				t195 := int64(load64(mem, uint64(uint32(v8))+8336))
+				t195 := int64(load64(mem, uint64(uint32(v8))+8368))
 				v7 = t195
 			}
 		l62:
-			mem[uint64(uint32(v8))+8344] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+8336, uint64(v7))
+			mem[uint64(uint32(v8))+8376] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+8368, uint64(v7))
 			{
-				t196 := int32(mem[uint32(v8+i32(8616))])
+				t196 := int32(mem[uint32(v8+i32(8648))])
 				if t196 == 0 {
 					goto l63
 				}
-				t197 := int64(load64(mem, uint64(uint32(v8))+8608))
+				t197 := int64(load64(mem, uint64(uint32(v8))+8640))
 				v1 = t197
 			}
 		l63:
-			mem[uint64(uint32(v8))+8616] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+8608, uint64(v1))
+			mem[uint64(uint32(v8))+8648] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+8640, uint64(v1))
 			v1 = i64(0)
 			v7 = i64(0)
 			{
-				t198 := int32(mem[uint32(v8+i32(8888))])
+				t198 := int32(mem[uint32(v8+i32(8920))])
 				if t198 == 0 {
 					goto l64
 				}
-				t199 := int64(load64(mem, uint64(uint32(v8))+8880))
+				t199 := int64(load64(mem, uint64(uint32(v8))+8912))
 				v7 = t199
 			}
 		l64:
 			v6 = i32(0)
-			mem[uint64(uint32(v8))+8888] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+8880, uint64(v7))
+			mem[uint64(uint32(v8))+8920] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+8912, uint64(v7))
 			{
-				t200 := int32(mem[uint32(v8+i32(9160))])
+				t200 := int32(mem[uint32(v8+i32(9192))])
 				if t200 == 0 {
 					goto l65
 				}
-				t201 := int64(load64(mem, uint64(uint32(v8))+9152))
+				t201 := int64(load64(mem, uint64(uint32(v8))+9184))
 				v1 = t201
 			}
 		l65:
-			mem[uint64(uint32(v8))+9160] = byte(i32(0))
-			store64(mem, uint64(uint32(v8))+9152, uint64(v1))
+			mem[uint64(uint32(v8))+9192] = byte(i32(0))
+			store64(mem, uint64(uint32(v8))+9184, uint64(v1))
 			t202 := v8
 			t203 := v3 + i32(528)
-			v2 = v8 + i32(5196)
-			m._trace_lines(t202, i32(32111), t203, v2)
+			v2 = v8 + i32(5228)
+			m._trace_lines(t202, i32(32365), t203, v2)
 			mem = m.memory
-			m._trace_lines(v8, i32(33193), v2, v3+i32(528))
+			m._trace_lines(v8, i32(33447), v2, v3+i32(528))
 			mem = m.memory
 			store32(mem, uint32(v3), uint32(v3+i32(528)))
-			_ = m._snprintf(v2, i32(2048), i32(18780), v3)
+			_ = m._snprintf(v2, i32(2048), i32(19034), v3)
 			mem = m.memory
 			{
-				t205 := int32(load32(mem, uint64(uint32(v8))+304))
+				t205 := int32(load32(mem, uint64(uint32(v8))+336))
 				if t205 != i32(1) {
 					goto l66
 				}
@@ -60705,17 +60857,17 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 		}
 		v1 = p220
 		{
-			t221 := int32(mem[uint32(v8+i32(336))])
+			t221 := int32(mem[uint32(v8+i32(368))])
 			if t221 == 0 {
 				goto l67
 			}
-			t222 := int64(load64(mem, uint32(v8+i32(328))))
+			t222 := int64(load64(mem, uint32(v8+i32(360))))
 			if uint64(v1) >= uint64(t222) {
 				goto l0
 			}
 		}
 	l67:
-		m._rlk_timer_set(v2+i32(96), v8+i32(312), v1)
+		m._rlk_timer_set(v2+i32(96), v8+i32(344), v1)
 	}
 l0:
 	m.___stack_pointer = v3 + i32(5392)
@@ -60744,7 +60896,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(52252))
+		t3 := m._strcspn(v3, i32(52678))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -60857,7 +61009,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 		}
 	l5:
 		{
-			t2 := m._strcspn(v2, i32(52252))
+			t2 := m._strcspn(v2, i32(52678))
 			mem = m.memory
 			v5 = t2
 			{
@@ -60870,7 +61022,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				l4:
 					{
 						{
-							t4 := m._strcspn(v6, i32(52252))
+							t4 := m._strcspn(v6, i32(52678))
 							mem = m.memory
 							v7 = t4
 							if v7 != v5 {
@@ -60903,7 +61055,7 @@ func (m *Module) _trace_lines(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+8, uint32(v2))
 				store32(mem, uint64(uint32(v4))+4, uint32(v5))
 				store32(mem, uint32(v4), uint32(v1))
-				m._rlk_trace(v6, i32(17648), v4)
+				m._rlk_trace(v6, i32(17772), v4)
 				mem = m.memory
 			}
 		l3:
@@ -60931,7 +61083,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 	store16(mem, uint64(uint32(v0))+5456, uint16(i32(1)))
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
-	store32(mem, uint32(v0+i32(340)), uint32(i32(121)))
+	store32(mem, uint32(v0+i32(372)), uint32(i32(121)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+40))
 	v1 = t1
 	t2 := int64(load32(mem, uint64(uint32(v1))+8))
@@ -60961,29 +61113,29 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 	}
 	v2 = p11
 	{
-		t12 := int32(mem[uint32(v0+i32(336))])
+		t12 := int32(mem[uint32(v0+i32(368))])
 		if t12 == 0 {
 			goto l0
 		}
-		t13 := int64(load64(mem, uint32(v0+i32(328))))
+		t13 := int64(load64(mem, uint32(v0+i32(360))))
 		if uint64(v2) >= uint64(t13) {
 			return
 		}
 	}
 l0:
-	m._rlk_timer_set(v1+i32(96), v0+i32(312), v2)
+	m._rlk_timer_set(v1+i32(96), v0+i32(344), v2)
 }
-func (m *Module) fn647(v0 int32, v1 int64) {
+func (m *Module) fn649(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0+i32(-272))))
+		t0 := int32(load32(mem, uint32(v0+i32(-304))))
 		t1 := int32(mem[uint64(uint32(t0))+433])
 		if t1 != 0 {
 			return
 		}
-		v0 = v0 + i32(-312)
+		v0 = v0 + i32(-344)
 		m._ask_all(v0)
 		mem = m.memory
 		t2 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -61015,17 +61167,17 @@ func (m *Module) fn647(v0 int32, v1 int64) {
 		}
 		v3 = p12
 		{
-			t13 := int32(mem[uint64(uint32(v0))+336])
+			t13 := int32(mem[uint64(uint32(v0))+368])
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := int64(load64(mem, uint64(uint32(v0))+328))
+			t14 := int64(load64(mem, uint64(uint32(v0))+360))
 			if uint64(v3) >= uint64(t14) {
 				return
 			}
 		}
 	l1:
-		m._rlk_timer_set(v2+i32(96), v0+i32(312), v3)
+		m._rlk_timer_set(v2+i32(96), v0+i32(344), v3)
 	}
 }
 func (m *Module) _ask_all(v0 int32) {
@@ -61041,7 +61193,7 @@ func (m *Module) _ask_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(55328)))+40))
+		t3 := int32(load32(mem, uint64(uint32(i32(55920)))+40))
 		v3 = t3
 		v4 = i32(0)
 	l5:
@@ -61050,40 +61202,40 @@ func (m *Module) _ask_all(v0 int32) {
 			if t4 != 0 {
 				goto l0
 			}
-			t5 := int32(load32(mem, uint64(uint32(v0))+272))
+			t5 := int32(load32(mem, uint64(uint32(v0))+304))
 			v5 = t5 + v4*i32(6728)
 			t6 := int32(load32(mem, uint32(v5)))
 			v6 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(45320)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(45748)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(41889)))
-			t7 := int32(load32(mem, uint64(uint32(v6))+300))
+			store32(mem, uint32(v1), uint32(i32(42314)))
+			t7 := int32(load32(mem, uint64(uint32(v6))+332))
 			store32(mem, uint64(uint32(v1))+12, uint32(t7))
 			{
-				t8 := int32(load32(mem, uint64(uint32(v6))+304))
+				t8 := int32(load32(mem, uint64(uint32(v6))+336))
 				if t8 == i32(2) {
 					goto l1
 				}
-				t9 := int32(mem[uint64(uint32(v6))+10472])
+				t9 := int32(mem[uint64(uint32(v6))+10512])
 				if t9 != 0 {
 					goto l1
 				}
 				v7 = v6 + i32(48)
 				_ = m._write_own_line(v6, v5)
 				mem = m.memory
-				t11 := int32(load32(mem, uint64(uint32(v6))+304))
+				t11 := int32(load32(mem, uint64(uint32(v6))+336))
 				t13 := v1
-				p12 := v6 + i32(344)
+				p12 := v6 + i32(376)
 				if t11 == i32(3) {
-					p12 = i32(52256)
+					p12 = i32(52682)
 				}
 				store32(mem, uint64(uint32(t13))+16, uint32(p12))
-				t14 := int32(load32(mem, uint64(uint32(v6))+296))
+				t14 := int32(load32(mem, uint64(uint32(v6))+328))
 				v2 = t14
 			l2:
 				{
 					v8 = v2
-					t15 := m._strstr(v8, i32(42746))
+					t15 := m._strstr(v8, i32(43171))
 					mem = m.memory
 					v9 = t15
 					v2 = v9 + i32(1)
@@ -61092,7 +61244,7 @@ func (m *Module) _ask_all(v0 int32) {
 					}
 				}
 				store32(mem, uint64(uint32(v1))+20, uint32(v8))
-				v2 = i32(52256)
+				v2 = i32(52682)
 				{
 					t16 := int32(mem[uint32(v5+i32(3798))])
 					if t16 != 0 {
@@ -61102,7 +61254,7 @@ func (m *Module) _ask_all(v0 int32) {
 					mem = m.memory
 					p18 := i32(14624)
 					if t17 != 0 {
-						p18 = i32(52256)
+						p18 = i32(52682)
 					}
 					v2 = p18
 				}
@@ -61173,7 +61325,7 @@ func (m *Module) _rlk_mismatch_changed(v0 int32) {
 			goto l0
 		}
 		v2 = v1 & i32(7)
-		t2 := int32(load32(mem, uint64(uint32(v0))+272))
+		t2 := int32(load32(mem, uint64(uint32(v0))+304))
 		v3 = t2
 		v4 = i32(0)
 		if uint32(v1+i32(-1)) < uint32(i32(7)) {
@@ -61286,7 +61438,7 @@ func (m *Module) _rlk_mismatch_free(v0 int32) {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+272))
+		t0 := int32(load32(mem, uint64(uint32(v0))+304))
 		v1 = t0
 		if v1 == 0 {
 			return
@@ -61314,7 +61466,7 @@ func (m *Module) _rlk_mismatch_free(v0 int32) {
 				t7 := int32(load32(mem, uint64(uint32(v1))+4))
 				m.t0[uint(t7)].(func(int32, int32))(t5, t6)
 				mem = m.memory
-				t8 := int32(load32(mem, uint64(uint32(v0))+272))
+				t8 := int32(load32(mem, uint64(uint32(v0))+304))
 				v1 = t8
 			}
 		l1:
@@ -61355,7 +61507,7 @@ func (m *Module) _rlk_used_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(51869), v3+i32(16))
+	t1 := m._sprintf(v0, i32(52295), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -61413,17 +61565,17 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v2, i32(48344), i32(4))
+				t1 := m._strncmp(v2, i32(48801), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v2, i32(42826), i32(10))
+				t2 := m._strncmp(v2, i32(43254), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v2, i32(42837), i32(6))
+				t3 := m._strncmp(v2, i32(43265), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -61435,7 +61587,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 			v2 = t4
 			store32(mem, uint64(uint32(v4))+20, uint32(v3))
 			store32(mem, uint64(uint32(v4))+16, uint32(v2))
-			_ = m._snprintf(v4+i32(48), i32(1024), i32(18006), v4+i32(16))
+			_ = m._snprintf(v4+i32(48), i32(1024), i32(18213), v4+i32(16))
 			mem = m.memory
 			v2 = v4 + i32(48)
 			goto l2
@@ -61447,7 +61599,7 @@ func (m *Module) _rlk_used_add(v0, v1, v2, v3 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v4))+36, uint32(v3))
 		store32(mem, uint64(uint32(v4))+32, uint32(v2))
-		_ = m._snprintf(v4+i32(48), i32(1024), i32(18015), v4+i32(32))
+		_ = m._snprintf(v4+i32(48), i32(1024), i32(18222), v4+i32(32))
 		mem = m.memory
 		v2 = v4 + i32(48)
 	}
@@ -61455,7 +61607,7 @@ l2:
 	v3 = v0 + i32(1)
 	{
 		{
-			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(51473))
+			t8 := m._rlk_percent_write(v4+i32(1072), v2, i32(1024), i32(51894))
 			mem = m.memory
 			v0 = t8 - (v4 + i32(1072))
 			if uint32(v0) > uint32(i32(72)) {
@@ -61811,19 +61963,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(42747), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(43172), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(42791), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(43216), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(42763), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(43188), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(42758), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(43183), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -61848,7 +62000,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(48607), v2)
+	_ = m._snprintf(v0, i32(256), i32(0xc000), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -62225,7 +62377,7 @@ l13:
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(16685), v4+i32(64))
+		m._add_line(v2, v3, i32(16809), v4+i32(64))
 		mem = m.memory
 		goto l19
 	}
@@ -62236,7 +62388,7 @@ l18:
 	store32(mem, uint64(uint32(v4))+88, uint32(v14))
 	store32(mem, uint64(uint32(v4))+84, uint32(v16))
 	store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(400)))
-	m._add_line(v2, v3, i32(16800), v4+i32(80))
+	m._add_line(v2, v3, i32(16924), v4+i32(80))
 	mem = m.memory
 	goto l19
 l20:
@@ -62247,14 +62399,14 @@ l20:
 	store32(mem, uint64(uint32(v4))+104, uint32(v17))
 	store32(mem, uint64(uint32(v4))+100, uint32(v14))
 	store32(mem, uint64(uint32(v4))+96, uint32(v21))
-	m._add_line(v2, v3, i32(16565), v4+i32(96))
+	m._add_line(v2, v3, i32(16689), v4+i32(96))
 	mem = m.memory
 	goto l19
 l21:
 	store32(mem, uint64(uint32(v4))+120, uint32(v17))
 	store32(mem, uint64(uint32(v4))+116, uint32(v16))
 	store32(mem, uint64(uint32(v4))+112, uint32(v21))
-	m._add_line(v2, v3, i32(16923), v4+i32(112))
+	m._add_line(v2, v3, i32(17047), v4+i32(112))
 	mem = m.memory
 l19:
 	v14 = i32(2)
@@ -62359,12 +62511,12 @@ l23:
 		}
 		store32(mem, uint64(uint32(t58))+32, uint32(p61))
 		t63 := v4
-		p62 := i32(18781)
+		p62 := i32(19035)
 		if v20 != 0 {
 			p62 = i32(16070)
 		}
 		store32(mem, uint64(uint32(t63))+36, uint32(p62))
-		_ = m._snprintf(v4+i32(384), i32(24), i32(18130), v4+i32(32))
+		_ = m._snprintf(v4+i32(384), i32(24), i32(18337), v4+i32(32))
 		mem = m.memory
 		t65 := int32(load32(mem, uint32(v0)))
 		t66 := v4
@@ -62373,7 +62525,7 @@ l23:
 		t68 := v21
 		v20 = t67
 		v19 = t68 - v20*i32(1000)
-		p69 := i32(18781)
+		p69 := i32(19035)
 		if v19 != 0 {
 			p69 = i32(16070)
 		}
@@ -62384,12 +62536,12 @@ l23:
 			p70 = v21
 		}
 		store32(mem, uint64(uint32(t71))+16, uint32(p70))
-		_ = m._snprintf(v4+i32(896), i32(24), i32(18130), v4+i32(16))
+		_ = m._snprintf(v4+i32(896), i32(24), i32(18337), v4+i32(16))
 		mem = m.memory
 		store32(mem, uint32(v4), uint32(v1+i32(400)))
 		store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(896)))
 		store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(384)))
-		m._add_line(v2, v3, i32(41225), v4)
+		m._add_line(v2, v3, i32(41650), v4)
 		v14 = i32(2)
 	}
 l30:
@@ -62579,28 +62731,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(52256)
+				v1 = i32(52682)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(51908)
+			v1 = i32(52334)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(52256)
+			p10 := i32(52682)
 			if v8 != 0 {
-				p10 = i32(51927)
+				p10 = i32(52353)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(52256)
+			p12 := i32(52682)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(17901), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(18108), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -62880,7 +63032,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 	l17:
 		store32(mem, uint64(uint32(v5))+20, uint32(v6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v2))
-		m._add_line(v3, v4, i32(33369), v5+i32(16))
+		m._add_line(v3, v4, i32(33623), v5+i32(16))
 		mem = m.memory
 		goto l18
 	l13:
@@ -62928,7 +63080,7 @@ func (m *Module) _rlk_objection(v0, v1, v2, v3, v4 int32) int32 {
 	l20:
 		store32(mem, uint64(uint32(v5))+4, uint32(v6))
 		store32(mem, uint32(v5), uint32(v11))
-		m._add_line(v3, v4, i32(36057), v5)
+		m._add_line(v3, v4, i32(36311), v5)
 	l18:
 		v6 = i32(1)
 	}
@@ -62977,10 +63129,10 @@ func (m *Module) _rlk_node_error_classify(v0 int32) int32 {
 	v1 = i32(-304)
 l1:
 	{
-		t0 := int32(load32(m.memory, uint32(v1+i32(55328))))
+		t0 := int32(load32(m.memory, uint32(v1+i32(55920))))
 		t1 := m._strstr(v0, t0)
 		if t1 != 0 {
-			t2 := int32(load32(m.memory, uint32(v1+i32(55332))))
+			t2 := int32(load32(m.memory, uint32(v1+i32(55924))))
 			return t2
 		}
 		v1 = v1 + i32(8)
@@ -63181,8 +63333,8 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 		store64(mem, uint32(v1), uint64(i64(0)))
 		t2 := int32(load32(mem, uint32(v0)))
 		v2 = t2
-		t3 := int32(load32(mem, uint64(uint32(v2))+300))
-		m._rlk_encode_get(v2+i32(48), t3, i32(52256))
+		t3 := int32(load32(mem, uint64(uint32(v2))+332))
+		m._rlk_encode_get(v2+i32(48), t3, i32(52682))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint32(v0)))
@@ -63289,7 +63441,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(5433))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(42324)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(42749)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -63323,7 +63475,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 	l5:
 		t25 := int32(load32(mem, uint32(v0)))
 		v1 = t25
-		t26 := int32(load32(mem, uint64(uint32(v1))+300))
+		t26 := int32(load32(mem, uint64(uint32(v1))+332))
 		m._rlk_encode_get(v1+i32(48), t26, i32(16221))
 		mem = m.memory
 		{
@@ -63466,7 +63618,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(5433))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(42324)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(42749)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -63541,13 +63693,13 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 	store64(mem, uint64(uint32(v3))+8, uint64(v1))
 	store32(mem, uint32(v3), uint32(v4))
 	v4 = v0 + i32(5208)
-	_ = m._snprintf(v4, i32(160), i32(18021), v3)
+	_ = m._snprintf(v4, i32(160), i32(18228), v3)
 	mem = m.memory
 	store32(mem, uint32(v0+i32(5200)), uint32(v4))
 	store64(mem, uint64(uint32(v0))+5184, uint64(v2))
 	store64(mem, uint32(v0+i32(4000)), uint64(v1))
 	t13 := int32(load32(mem, uint32(v0)))
-	t14 := int32(load32(mem, uint64(uint32(t13))+300))
+	t14 := int32(load32(mem, uint64(uint32(t13))+332))
 	store32(mem, uint32(v0+i32(5204)), uint32(t14))
 	m._rlk_warn_of_server(v0)
 	mem = m.memory
@@ -63592,7 +63744,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(5075)))
-	_ = m._snprintf(v0+i32(5208), i32(160), i32(18021), v2)
+	_ = m._snprintf(v0+i32(5208), i32(160), i32(18228), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+5184, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -63728,7 +63880,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn676(v0, v1, v2 int32) {
+func (m *Module) fn678(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -63798,7 +63950,7 @@ func (m *Module) fn676(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(42324))
+		m._rlk_link_unexpected(v0, i32(42749))
 		mem = m.memory
 		goto l0
 	l3:
@@ -63807,7 +63959,7 @@ func (m *Module) fn676(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn677(v0, v1, v2 int32) {
+func (m *Module) fn679(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -63842,7 +63994,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(4128)
-					_ = m._snprintf(v4, i32(160), i32(18780), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(19034), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -63850,7 +64002,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(32627))
+					m._rlk_link_fail(v0, i32(1), i32(32881))
 					mem = m.memory
 					goto l0
 				}
@@ -63858,7 +64010,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(4008))))
 					if t11 != i64(0) {
-						t14 := m.fn678(v0, v3+i32(48))
+						t14 := m.fn680(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -63866,29 +64018,29 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 						{
 							if v1 == 0 {
 								t17 := int32(load32(mem, uint32(v0)))
-								t18 := int32(load32(mem, uint64(uint32(t17))+300))
+								t18 := int32(load32(mem, uint64(uint32(t17))+332))
 								v1 = t18
 								t19 := m._rlk_server_info_durable(v0)
 								mem = m.memory
 								store32(mem, uint32(v3+i32(16)), uint32(t19))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(5075)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(39083), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(39441), v3)
 								mem = m.memory
 								{
 									t21 := int32(mem[uint64(uint32(v0))+4120])
 									if t21 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(39797)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(40155)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(40289)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(40714)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(126), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(40769)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(41194)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(40289)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(40714)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(4128)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(126), i32(5), v3+i32(76), i32(0))
@@ -63925,14 +64077,14 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(40289))
+				m._rlk_link_unexpected(v0, i32(40714))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t22 := int32(load32(mem, uint64(uint32(v1))+28))
 					v4 = t22
-					t23 := m._strstr(v4, i32(18798))
+					t23 := m._strstr(v4, i32(19052))
 					if t23 != 0 {
 						goto l9
 					}
@@ -63952,7 +64104,7 @@ func (m *Module) fn677(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn678(v0, v1 int32) int32 {
+func (m *Module) fn680(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -64130,7 +64282,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn678(v0, v3)
+				_ = m.fn680(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -64150,23 +64302,23 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				store64(mem, uint32(v0+i32(4008)), uint64(i64(0)))
 				t7 := int32(load32(mem, uint32(v0)))
 				v1 = t7
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(42324)))
-				t8 := int32(load32(mem, uint64(uint32(v1))+300))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(42749)))
+				t8 := int32(load32(mem, uint64(uint32(v1))+332))
 				v1 = t8
 				m._rlk_link_ask(v0, i32(127), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(40300)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(42720)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(40769)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(42720)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(40725)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(43145)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(41194)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(43145)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v1))
-				store32(mem, uint32(v3), uint32(i32(40289)))
+				store32(mem, uint32(v3), uint32(i32(40714)))
 				m._rlk_link_ask(v0, i32(128), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(35825))
+		m._rlk_link_unexpected(v0, i32(36079))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -64194,7 +64346,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(52256)
+	v4 = i32(52682)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -64204,7 +64356,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(52256)
+		p5 := i32(52682)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -64216,7 +64368,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(42985))
+			t6 := m._strspn(v4, i32(43413))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -64315,7 +64467,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+32, uint32(t15))
-		_ = m._snprintf(v0+i32(5368), i32(64), i32(18780), v2+i32(32))
+		_ = m._snprintf(v0+i32(5368), i32(64), i32(19034), v2+i32(32))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -64363,22 +64515,22 @@ l3:
 			if t30 == 0 {
 				goto l7
 			}
-			t31 := int32(load32(mem, uint64(uint32(v1))+300))
+			t31 := int32(load32(mem, uint64(uint32(v1))+332))
 			v1 = t31
 			store32(mem, uint32(v2+i32(16)), uint32(v0+i32(5008)))
 			store32(mem, uint32(v2), uint32(v0+i32(5075)))
 			store64(mem, uint64(uint32(v2))+8, uint64(v3))
-			_ = m._snprintf(v2+i32(96), i32(160), i32(18021), v2)
+			_ = m._snprintf(v2+i32(96), i32(160), i32(18228), v2)
 			mem = m.memory
-			store32(mem, uint64(uint32(v2))+88, uint32(i32(47275)))
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(45320)))
-			store32(mem, uint64(uint32(v2))+80, uint32(i32(42720)))
+			store32(mem, uint64(uint32(v2))+88, uint32(i32(47707)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(45748)))
+			store32(mem, uint64(uint32(v2))+80, uint32(i32(43145)))
 			store32(mem, uint64(uint32(v2))+76, uint32(v1))
 			store32(mem, uint64(uint32(v2))+72, uint32(v1))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(43513)))
-			t33 := int32(load32(mem, uint64(uint32(i32(55328)))+8))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(43941)))
+			t33 := int32(load32(mem, uint64(uint32(i32(55920)))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t33))
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(41889)))
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(42314)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v2+i32(96)))
 			m._rlk_link_ask(v0, i32(129), i32(9), v2+i32(60), i32(0))
 			goto l2
@@ -64420,11 +64572,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(42494))
+				t6 := m._rlk_wire_is_error(t5, i32(42919))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(28762), i32(0))
+				m._rlk_node_error_set(v0+i32(3804), i32(38), i32(29016), i32(0))
 				goto l1
 			}
 		l5:
@@ -64451,26 +64603,26 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(41889)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(42314)))
 	store32(mem, uint64(uint32(v5))+48, uint32(v0+i32(5075)))
 	t1 := int32(load32(mem, uint32(v0)))
-	t2 := int32(load32(mem, uint64(uint32(t1))+300))
+	t2 := int32(load32(mem, uint64(uint32(t1))+332))
 	store32(mem, uint64(uint32(v5))+44, uint32(t2))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(45320)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(45748)))
 	t3 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t5 := v5
-	p4 := i32(47275)
+	p4 := i32(47707)
 	if t3 != 0 {
-		p4 = i32(45320)
+		p4 = i32(45748)
 	}
 	store32(mem, uint64(uint32(t5))+52, uint32(p4))
 	t6 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t8 := v5
-	p7 := i32(47275)
+	p7 := i32(47707)
 	if t6 != 0 {
-		p7 = i32(45320)
+		p7 = i32(45748)
 	}
 	store32(mem, uint64(uint32(t8))+56, uint32(p7))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -64541,7 +64693,7 @@ l4:
 			goto l5
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(5008)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(0x44cc), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(17736), v5)
 	}
 l5:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -64552,7 +64704,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(55328)))+32))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(55920)))+32))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(130), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -64617,23 +64769,23 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				store32(mem, uint32(v1), uint32(t12+i32(1)))
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(42324)))
-				t14 := int32(load32(mem, uint64(uint32(v1))+300))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(42749)))
+				t14 := int32(load32(mem, uint64(uint32(v1))+332))
 				v1 = t14
 				m._rlk_link_ask(v0, i32(127), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+24, uint32(i32(40300)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(42720)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(40769)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(42720)))
+				store32(mem, uint64(uint32(v3))+24, uint32(i32(40725)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(43145)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(41194)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(43145)))
 				store32(mem, uint64(uint32(v3))+8, uint32(v1))
-				store32(mem, uint64(uint32(v3))+4, uint32(i32(40289)))
+				store32(mem, uint64(uint32(v3))+4, uint32(i32(40714)))
 				m._rlk_link_ask(v0, i32(128), i32(6), v3+i32(4), i32(0))
 				mem = m.memory
 				goto l0
 			}
 		l3:
-			v5 = i32(36025)
+			v5 = i32(36279)
 			{
 				t15 := int32(mem[uint32(v4+i32(59))])
 				if t15 != 0 {
@@ -64647,7 +64799,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t17 != 0 {
 					goto l4
 				}
-				v5 = i32(36811)
+				v5 = i32(37065)
 			}
 		l5:
 			m._rlk_server_error_about(v0, v0+i32(3804), v5, i32(0), v1, i32(4))
@@ -64666,7 +64818,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 	v5 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(55472)
+		p0 := i32(56064)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -64677,7 +64829,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(55536), i32(26))
+		t3 := m._memmem(t2, v2, i32(56128), i32(26))
 		mem = m.memory
 		v7 = t3
 		p4 := v2
@@ -64688,7 +64840,7 @@ func (m *Module) _rlk_quote(v0, v1, v2, v3, v4 int32) {
 		if v8 == 0 {
 			goto l0
 		}
-		p5 := i32(55504)
+		p5 := i32(56096)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -64878,7 +65030,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 				goto l1
 			}
 		l0:
-			t2 := m._strncmp(v1, i32(41127), i32(6))
+			t2 := m._strncmp(v1, i32(41552), i32(6))
 			mem = m.memory
 			v4 = t2
 			t3 := m._strstr(v1, i32(11731))
@@ -64894,7 +65046,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l1:
 		{
-			t4 := m._strstr(v1, i32(55563))
+			t4 := m._strstr(v1, i32(56155))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -64918,8 +65070,8 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			if v6 > i32(32) {
 				goto l3
 			}
-			store32(mem, uint32(v3), uint32(i32(52256)))
-			t7 := m._snprintf(v0, i32(128), i32(48441), v3)
+			store32(mem, uint32(v3), uint32(i32(52682)))
+			t7 := m._snprintf(v0, i32(128), i32(48903), v3)
 			mem = m.memory
 			v7 = t7
 			if v6 == 0 {
@@ -64957,7 +65109,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			v7 = v7 + v4
 		l4:
 			mem[uint32(v0+v7)] = byte(i32(0))
-			t10 := m._strcmp(v0, i32(32395))
+			t10 := m._strcmp(v0, i32(32649))
 			mem = m.memory
 			if t10 != 0 {
 				goto l2
@@ -64970,14 +65122,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l3:
 		{
-			t13 := m._strstr(v1, i32(31366))
+			t13 := m._strstr(v1, i32(31620))
 			mem = m.memory
 			if t13 == 0 {
 				goto l8
 			}
-			t14 := int64(load64(mem, uint64(uint32(i32(0)))+48462))
+			t14 := int64(load64(mem, uint64(uint32(i32(0)))+48924))
 			store64(mem, uint32(v0+i32(8)), uint64(t14))
-			t15 := int64(load64(mem, uint64(uint32(i32(0)))+48454))
+			t15 := int64(load64(mem, uint64(uint32(i32(0)))+48916))
 			store64(mem, uint32(v0), uint64(t15))
 			goto l2
 		}
@@ -64995,7 +65147,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		if v2 == i32(17) {
 			goto l2
 		}
-		t17 := int32(load32(mem, uint32(i32(55328)+v2<<3)))
+		t17 := int32(load32(mem, uint32(i32(55920)+v2<<3)))
 		m._name_line(v0, v1, t17)
 	}
 l2:
@@ -65008,7 +65160,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
-		t1 := m._strstr(v1, i32(55573))
+		t1 := m._strstr(v1, i32(56165))
 		mem = m.memory
 		v1 = t1
 		if v1 == 0 {
@@ -65059,13 +65211,13 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 		if v1 == 0 {
 			goto l0
 		}
-		t7 := m._strcspn(v2, i32(52252))
+		t7 := m._strcspn(v2, i32(52678))
 		mem = m.memory
 		v1 = t7
 		if v1 == 0 {
 			goto l0
 		}
-		t8 := m._strstr(v2+i32(1), i32(55586))
+		t8 := m._strstr(v2+i32(1), i32(56178))
 		mem = m.memory
 		v5 = t8
 		if v5 == 0 {
@@ -65096,8 +65248,8 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 			if uint32(v7+i32(-81)) < uint32(i32(-129)) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v3))+16, uint32(i32(52256)))
-			t11 := m._snprintf(v3+i32(32), i32(128), i32(48441), v3+i32(16))
+			store32(mem, uint64(uint32(v3))+16, uint32(i32(52682)))
+			t11 := m._snprintf(v3+i32(32), i32(128), i32(48903), v3+i32(16))
 			mem = m.memory
 			v10 = t11
 			if v9 == 0 {
@@ -65179,12 +65331,12 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				}
 			l8:
 				t21 := v3
-				p20 := i32(52256)
+				p20 := i32(52682)
 				if v7 != 0 {
-					p20 = i32(51881)
+					p20 = i32(52307)
 				}
 				store32(mem, uint32(t21), uint32(p20))
-				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(48441), v3)
+				t22 := m._snprintf(v0+v7, i32(128)-v7, i32(48903), v3)
 				mem = m.memory
 				v7 = t22 + v7
 				if v9 == 0 {
@@ -65224,7 +65376,7 @@ func (m *Module) _name_line(v0, v1, v2 int32) {
 				mem[uint32(v0+v7)] = byte(i32(0))
 			}
 		l7:
-			t25 := m._strstr(v8, i32(55586))
+			t25 := m._strstr(v8, i32(56178))
 			mem = m.memory
 			v5 = t25
 			if v5 == 0 {
@@ -65300,12 +65452,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t10 := v2
-		p9 := i32(52256)
+		p9 := i32(52682)
 		if v3 != 0 {
-			p9 = i32(52053)
+			p9 = i32(0xccff)
 		}
 		store32(mem, uint32(t10), uint32(p9))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(17972), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(18179), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -65314,15 +65466,15 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(41127), i32(6))
+		t0 := m._strncmp(v0, i32(41552), i32(6))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strstr(v0, i32(33149))
+		t1 := m._strstr(v0, i32(33403))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(37327))
+		t2 := m._strstr(v0, i32(37581))
 		if t2 != 0 {
 			goto l0
 		}
@@ -65330,7 +65482,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t3 != 0 {
 			goto l0
 		}
-		t4 := m._strstr(v0, i32(37354))
+		t4 := m._strstr(v0, i32(37608))
 		var p5 int32
 		if t4 != i32(0) {
 			p5 = 1
@@ -65344,20 +65496,20 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(37350), i32(19))
+		t0 := m._strncmp(v0, i32(37604), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(35042), i32(35))
+		t1 := m._strncmp(v0, i32(35296), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
 		v1 = i32(0)
-		t2 := m._strncmp(v0, i32(41127), i32(6))
+		t2 := m._strncmp(v0, i32(41552), i32(6))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._strstr(v0, i32(51308))
+		t3 := m._strstr(v0, i32(51729))
 		var p4 int32
 		if t3 != i32(0) {
 			p4 = 1
@@ -65372,7 +65524,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint32(v0)))
-		t1 := int32(load32(mem, uint32(t0+i32(308))))
+		t1 := int32(load32(mem, uint32(t0+i32(340))))
 		v1 = t1
 		t2 := int32(mem[uint32(v1)])
 		v2 = t2
@@ -65380,7 +65532,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v0 = i32(0)
 		l3:
 			{
-				t3 := m._strncmp(v1, i32(18780), i32(2))
+				t3 := m._strncmp(v1, i32(19034), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l1
@@ -65485,7 +65637,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 	m.___stack_pointer = v3
 	m.memory[uint32(v1)] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(51964), i32(6))
+		t1 := m._strncmp(v2, i32(52390), i32(6))
 		if t1 != 0 {
 			goto l0
 		}
@@ -65494,7 +65646,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(42985))
+		t3 := m._strspn(v2, i32(43413))
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
 		v4 = t4
@@ -65506,7 +65658,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(42844))
+		t6 := m._strspn(v2, i32(43272))
 		t7 := int32(m.memory[uint32(v2+t6)])
 		if t7 != 0 {
 			goto l0
@@ -65515,7 +65667,7 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(42985))
+		t9 := m._strspn(v4+i32(1), i32(43413))
 		t10 := int32(m.memory[uint32(t9+v4+i32(1))])
 		if t10 != 0 {
 			goto l0
@@ -65547,18 +65699,18 @@ func (m *Module) _read_moved(v0, v1, v2 int32) {
 			store32(m.memory, uint64(uint32(v3))+8, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v5))
 			t16 := v3
-			p15 := i32(52256)
+			p15 := i32(52682)
 			if v0 != 0 {
-				p15 = i32(39686)
+				p15 = i32(40044)
 			}
 			store32(m.memory, uint64(uint32(t16))+12, uint32(p15))
 			t18 := v3
-			p17 := i32(52256)
+			p17 := i32(52682)
 			if v0 != 0 {
-				p17 = i32(39699)
+				p17 = i32(40057)
 			}
 			store32(m.memory, uint32(t18), uint32(p17))
-			t19 := m._snprintf(v1, i32(192), i32(17890), v3)
+			t19 := m._snprintf(v1, i32(192), i32(18097), v3)
 			if t19 < i32(192) {
 				goto l0
 			}
@@ -65612,10 +65764,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn697(v0, v1, v2, v3, v4+i32(8))
+	m.fn699(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn699(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(832)
@@ -65627,7 +65779,7 @@ func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v2))+28))
 	t3 := v5 + i32(48)
 	v8 = t2
-	p4 := i32(52256)
+	p4 := i32(52682)
 	if v8 != 0 {
 		p4 = v8
 	}
@@ -65641,7 +65793,7 @@ func (m *Module) fn697(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v5))+32, uint32(v5+i32(48)))
-		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(52010), v5+i32(32))
+		_ = m._snprintf(v1+v7+i32(4), i32(192)-v7, i32(52436), v5+i32(32))
 		mem = m.memory
 		t7 := m._strlen(v6)
 		mem = m.memory
@@ -65675,12 +65827,12 @@ l1:
 	{
 		{
 			{
-				t16 := m._strncmp(v3, i32(51964), i32(6))
+				t16 := m._strncmp(v3, i32(52390), i32(6))
 				mem = m.memory
 				if t16 != 0 {
 					goto l2
 				}
-				v4 = i32(42381)
+				v4 = i32(42806)
 				goto l3
 			}
 		l2:
@@ -65690,7 +65842,7 @@ l1:
 			if t17 != 0 {
 				goto l3
 			}
-			v4 = i32(40272)
+			v4 = i32(40697)
 			t18 := m._strstr(v3, i32(11799))
 			mem = m.memory
 			if t18 == 0 {
@@ -65699,7 +65851,7 @@ l1:
 		}
 	l3:
 		t19 := int32(load32(mem, uint32(v0)))
-		t20 := int32(load32(mem, uint32(t19+i32(308))))
+		t20 := int32(load32(mem, uint32(t19+i32(340))))
 		v6 = t20
 		m._read_moved(v0, v5+i32(640), v3)
 		mem = m.memory
@@ -65714,7 +65866,7 @@ l1:
 				store32(mem, uint64(uint32(v5))+20, uint32(i32(4096)))
 				store32(mem, uint64(uint32(v5))+16, uint32(v4))
 				v7 = i32(50)
-				t22 := m._snprintf(v5+i32(176), i32(384), i32(18264), v5+i32(16))
+				t22 := m._snprintf(v5+i32(176), i32(384), i32(18471), v5+i32(16))
 				mem = m.memory
 				v0 = t22
 				goto l6
@@ -65725,7 +65877,7 @@ l1:
 				goto l4
 			}
 			t24 := int32(load32(mem, uint32(v0)))
-			t25 := int32(load32(mem, uint32(t24+i32(308))))
+			t25 := int32(load32(mem, uint32(t24+i32(340))))
 			v7 = t25
 			t26 := int32(mem[uint32(v7)])
 			v2 = t26
@@ -65735,7 +65887,7 @@ l1:
 			v0 = i32(0)
 		l9:
 			{
-				t27 := m._strncmp(v7, i32(18780), i32(2))
+				t27 := m._strncmp(v7, i32(19034), i32(2))
 				mem = m.memory
 				if t27 == 0 {
 					goto l4
@@ -65783,13 +65935,13 @@ l1:
 			if uint32(v0) > uint32(i32(64)) {
 				goto l4
 			}
-			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(55504))
+			m._rlk_quote(v5+i32(560), i32(65), v6, v0, i32(56096))
 			mem = m.memory
 			store32(mem, uint32(v5), uint32(v4))
 			store32(mem, uint64(uint32(v5))+8, uint32(v5+i32(640)))
 			store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(560)))
 			v7 = i32(49)
-			t35 := m._snprintf(v5+i32(176), i32(384), i32(18199), v5)
+			t35 := m._snprintf(v5+i32(176), i32(384), i32(18406), v5)
 			mem = m.memory
 			v0 = t35
 		}
@@ -65813,7 +65965,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(52031), v6)
+	m._rlk_node_error_set(v1, v3, i32(52457), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -65851,7 +66003,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn697(v0, v1, v4, v5, v6+i32(8))
+	m.fn699(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -65887,7 +66039,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn697(v0, v1, v2, v6, v4+i32(8))
+	m.fn699(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
@@ -65898,7 +66050,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(52256)
+	p3 := i32(52682)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -65910,19 +66062,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(39763))
+		t0 := m._rlk_wire_is_error(v0, i32(40121))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(42274))
+		t1 := m._rlk_wire_is_error(v0, i32(42699))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(40901))
+		t2 := m._rlk_wire_is_error(v0, i32(41326))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(39785))
+		t3 := m._rlk_wire_is_error(v0, i32(40143))
 		v1 = t3
 	}
 l0:
@@ -65932,7 +66084,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(4808)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(29244))
+		t1 := m._strcmp(v0, i32(29498))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -65942,7 +66094,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(31375))
+	t0 := m._strcmp(v0+i32(4872), i32(31629))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -65950,7 +66102,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(4872), i32(29200))
+	t0 := m._strcmp(v0+i32(4872), i32(29454))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -65972,11 +66124,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(5073))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(37990), v0+i32(5075))
+		_ = m._info_field(t2, i32(38244), v0+i32(5075))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(0x444f), v2)
+			t5 := m._info_field(t4, i32(17611), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -65990,18 +66142,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(30674), v2)
+			t8 := m._info_field(t7, i32(30928), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(39134), i32(0))
+			m._rlk_node_error_set(v0+i32(3804), i32(34), i32(39492), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(35137), v2)
+			t10 := m._info_field(t9, i32(35391), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -66019,7 +66171,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(43560), i32(3))
+			t14 := m._memcmp(v2, i32(43988), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(5003)
 			var p16 int32
@@ -66046,13 +66198,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(37932), v0+i32(5008))
+		_ = m._info_field(t22, i32(38186), v0+i32(5008))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(39177), v2+i32(64))
+				t25 := m._info_field(v4, i32(39535), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -66062,7 +66214,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(43560), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(43988), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
@@ -66077,7 +66229,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(38412), v2+i32(64))
+			t29 := m._info_field(v4, i32(38727), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -66094,16 +66246,16 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(5006)
-		t33 := m._info_field(v4, i32(41117), v2+i32(64))
+		t33 := m._info_field(v4, i32(41542), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(4872)
-		_ = m._info_field(t35, i32(36322), v4)
+		_ = m._info_field(t35, i32(36576), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(36333), v4)
+		_ = m._info_field(t37, i32(36587), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		_ = m._info_field(t39, i32(10572), v0+i32(4936))
@@ -66114,7 +66266,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(30689), v4)
+		t43 := m._info_field(t42, i32(30943), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
@@ -66152,11 +66304,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(52251))
+			t4 := m._strcspn(v0, i32(52677))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(17666), v3)
+			_ = m._snprintf(v2, i32(64), i32(17790), v3)
 			goto l0
 		}
 	l1:
@@ -66185,7 +66337,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(29244))
+		t2 := m._strcmp(v4, i32(29498))
 		if t2 != 0 {
 			goto l0
 		}
@@ -66195,23 +66347,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(29244), v1, i32(6))
+		t3 := m._memcmp(i32(29498), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+29247))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+29501))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+29244))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+29498))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(39528), v1, v2)
+		t6 := m._memcmp(i32(39886), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(32498), v1, v2)
+		t7 := m._memcmp(i32(32752), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -66219,11 +66371,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(51219), v3)
+	m._rlk_node_error_set(v0+i32(3804), i32(32), i32(51640), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+4808, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(29224), i32(0))
+	m._rlk_node_error_set(v0+i32(3804), i32(30), i32(29478), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -66285,7 +66437,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(39122))
+				t15 := m._strcmp(v4, i32(39480))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
@@ -66303,13 +66455,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(32891))
+				t20 := m._strcmp(v4, i32(33145))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(29960))
+				t22 := m._strcmp(t21, i32(30214))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -66320,7 +66472,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(35281))
+			t25 := m._strcmp(v4, i32(35535))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -66383,46 +66535,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(29066))
+					t9 := m._strcmp(v10, i32(29320))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(17666), v2)
+					_ = m._snprintf(v3, i32(64), i32(17790), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(30695))
+					t12 := m._strcmp(v10, i32(30949))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(17666), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(17790), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(36383))
+					t15 := m._strcmp(v10, i32(36637))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(17666), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(17790), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(35137))
+					t18 := m._strcmp(v10, i32(35391))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -66434,12 +66586,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(30674))
+				t21 := m._strcmp(v10, i32(30928))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(39134), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(39492), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -66581,12 +66733,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(40829)
+		v1 = i32(41254)
 		t1 := int32(m.memory[uint32(v0+i32(5073))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(40874)
+		v1 = i32(41299)
 		t2 := int32(m.memory[uint64(uint32(v0))+5488])
 		if t2 == 0 {
 			goto l0
@@ -66599,14 +66751,14 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(29963), i32(5))
+				t4 := m._memcmp(v0, i32(30217), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(40851)
+				return i32(41276)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(52053))
+			t5 := m._strcspn(v0, i32(0xccff))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -66642,14 +66794,14 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(29963), i32(5))
+				t3 := m._memcmp(v0, i32(30217), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(52053))
+			t4 := m._strcspn(v0, i32(0xccff))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -66696,18 +66848,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(3740))))
 		if t1 == 0 {
-			m.___assert_fail(i32(47191), i32(39424), i32(310), i32(30837))
+			m.___assert_fail(i32(47623), i32(39782), i32(310), i32(31091))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(0x888)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(41774), i32(39424), i32(311), i32(30837))
+			m.___assert_fail(i32(42199), i32(39782), i32(311), i32(31091))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(2499))])
 		if t3 != 0 {
-			m.___assert_fail(i32(38444), i32(39424), i32(312), i32(30837))
+			m.___assert_fail(i32(38759), i32(39782), i32(312), i32(31091))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -66715,7 +66867,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(2498))] = byte(i32(0))
 		store32(mem, uint32(v1), uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(2472), i32(26), i32(18084), v1)
+		_ = m._snprintf(v0+i32(2472), i32(26), i32(18291), v1)
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(2440)
@@ -66735,7 +66887,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		m._rlk_timer_set(t7, t12, p14)
 		mem = m.memory
 		{
-			t15 := m._rlk_dial(v0, i32(55596), v0+i32(2188), v0+i32(2504))
+			t15 := m._rlk_dial(v0, i32(56188), v0+i32(2188), v0+i32(2504))
 			mem = m.memory
 			v3 = t15
 			if v3 != 0 {
@@ -66762,7 +66914,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn718(v0, v1 int32) {
+func (m *Module) fn720(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -66794,7 +66946,7 @@ func (m *Module) fn718(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v5 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(18780), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(19034), v2)
 			mem = m.memory
 		}
 	l1:
@@ -66806,7 +66958,7 @@ func (m *Module) fn718(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn719(v0, v1 int32) {
+func (m *Module) fn721(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -66842,7 +66994,7 @@ func (m *Module) fn719(v0, v1 int32) {
 			t5 := int32(load32(mem, uint64(uint32(v2))+8))
 			v1 = t5
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(18780), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(19034), v2)
 			mem = m.memory
 		}
 	l2:
@@ -66854,7 +67006,7 @@ func (m *Module) fn719(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn720(v0 int32) {
+func (m *Module) fn722(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -66876,7 +67028,7 @@ func (m *Module) fn720(v0 int32) {
 			v3 = v0 + i32(-0x888)
 			t4 := int32(load32(mem, uint32(v3)))
 			t5 := int32(load32(mem, uint32(v0+i32(-508))))
-			t6 := m._rlk_credentials_get(t3, t4+i32(280), v0+i32(-2176), t5, v1+i32(56))
+			t6 := m._rlk_credentials_get(t3, t4+i32(312), v0+i32(-2176), t5, v1+i32(56))
 			mem = m.memory
 			if t6 != 0 {
 				goto l1
@@ -66894,7 +67046,7 @@ func (m *Module) fn720(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(18780), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(19034), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -66919,7 +67071,7 @@ func (m *Module) fn720(v0 int32) {
 			}
 		l3:
 			t14 := int32(load32(mem, uint32(v3)))
-			t15 := int32(load32(mem, uint64(uint32(t14))+296))
+			t15 := int32(load32(mem, uint64(uint32(t14))+328))
 			t16 := m._rlk_dial_hello_args(v2, t15, v1+i32(256))
 			mem = m.memory
 			v2 = t16
@@ -66958,11 +67110,11 @@ func (m *Module) fn720(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(32288) {
+				if v0+i32(324) == i32(32542) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(32288)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(32542)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(19034), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -66976,7 +67128,7 @@ func (m *Module) fn720(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(42357)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(42782)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -67007,11 +67159,11 @@ func (m *Module) fn720(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(32288) {
+			if v0+i32(324) == i32(32542) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(32288)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v1)
+			store32(mem, uint32(v1), uint32(i32(32542)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(19034), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67086,16 +67238,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(40782)
+				p12 := i32(41207)
 				if v1 != 0 {
-					p12 = i32(41912)
+					p12 = i32(42337)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(18780), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(19034), v3)
 				mem = m.memory
 			}
 		l2:
@@ -67147,7 +67299,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(41127), i32(6))
+							t7 := m._strncmp(v0, i32(41552), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -67156,7 +67308,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._strstr(v0, i32(37354))
+						t8 := m._strstr(v0, i32(37608))
 						mem = m.memory
 						var p9 int32
 						if t8 != i32(0) {
@@ -67197,7 +67349,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t18 := int32(load32(mem, uint64(uint32(v1))+28))
-					t19 := m._memcmp(t18, i32(36583), i32(9))
+					t19 := m._memcmp(t18, i32(36837), i32(9))
 					mem = m.memory
 					if t19 != 0 {
 						goto l2
@@ -67239,11 +67391,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(42337) {
+			if v0+i32(324) == i32(42762) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(42337)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(18780), v3)
+			store32(mem, uint32(v3), uint32(i32(42762)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(19034), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67328,7 +67480,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(36190), i32(7))
+				t14 := m._memcmp(t13, i32(36444), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -67351,7 +67503,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l4
 			}
 			store32(mem, uint32(v3), uint32(i32(11570)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(18780), v3)
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(19034), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -67414,119 +67566,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(55616), t32, i32(16))
+		t33 := m._memchr(i32(56208), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(55616), t34, i32(16))
+		t35 := m._memchr(i32(56208), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(55616), t36, i32(16))
+		t37 := m._memchr(i32(56208), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(55616), t38, i32(16))
+		t39 := m._memchr(i32(56208), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(55616), t40, i32(16))
+		t41 := m._memchr(i32(56208), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(55616), t42, i32(16))
+		t43 := m._memchr(i32(56208), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(55616), t44, i32(16))
+		t45 := m._memchr(i32(56208), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(55616), t46, i32(16))
+		t47 := m._memchr(i32(56208), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(55616)+(v11-i32(55616)+(v10-i32(55616)+(v9-i32(55616)+(v8-i32(55616)+(v7-i32(55616)+(v6-i32(55616))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55616)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(56208)+(v11-i32(56208)+(v10-i32(56208)+(v9-i32(56208)+(v8-i32(56208)+(v7-i32(56208)+(v6-i32(56208))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(56208)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(55616), t48, i32(16))
+		t49 := m._memchr(i32(56208), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(55616), t50, i32(16))
+		t51 := m._memchr(i32(56208), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(55616), t52, i32(16))
+		t53 := m._memchr(i32(56208), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(55616), t54, i32(16))
+		t55 := m._memchr(i32(56208), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(55616), t56, i32(16))
+		t57 := m._memchr(i32(56208), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(55616), t58, i32(16))
+		t59 := m._memchr(i32(56208), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(55616), t60, i32(16))
+		t61 := m._memchr(i32(56208), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(55616), t62, i32(16))
+		t63 := m._memchr(i32(56208), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(55616)+(v11-i32(55616)+(v10-i32(55616)+(v9-i32(55616)+(v8-i32(55616)+(v7-i32(55616)+(v6-i32(55616))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(55616)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(56208)+(v11-i32(56208)+(v10-i32(56208)+(v9-i32(56208)+(v8-i32(56208)+(v7-i32(56208)+(v6-i32(56208))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(56208)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -67541,7 +67693,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(55616), t64, i32(10))
+			t65 := m._memchr(i32(56208), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -67554,7 +67706,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(55616))
+				v4 = v4*i32(10) + (v5 - i32(56208))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -67563,7 +67715,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(55616), t67, i32(10))
+				t68 := m._memchr(i32(56208), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -67587,7 +67739,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(135)))
 }
-func (m *Module) fn725(v0 int32, v1 int64) {
+func (m *Module) fn727(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -67639,7 +67791,7 @@ l2:
 	m.___stack_pointer = v2 + i32(208)
 }
 func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7, v8 int32
+	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(336)
 	m.___stack_pointer = v2
@@ -67654,25 +67806,25 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			goto l0
 		default:
 			{
-				t2 := m._strncasecmp(v1, i32(47423), i32(8))
+				t2 := m._strncasecmp(v1, i32(47855), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					v3 = i32(0)
 					{
-						t3 := m._strncasecmp(v1, i32(47413), i32(9))
+						t3 := m._strncasecmp(v1, i32(47845), i32(9))
 						mem = m.memory
 						if t3 != 0 {
-							t4 := m._strncasecmp(v1, i32(47290), i32(9))
+							t4 := m._strncasecmp(v1, i32(47722), i32(9))
 							mem = m.memory
 							if t4 != 0 {
-								t5 := m._strncasecmp(v1, i32(47371), i32(10))
+								t5 := m._strncasecmp(v1, i32(47803), i32(10))
 								mem = m.memory
 								if t5 != 0 {
-									t6 := m._strncasecmp(v1, i32(47363), i32(7))
+									t6 := m._strncasecmp(v1, i32(47795), i32(7))
 									mem = m.memory
 									if t6 != 0 {
-										v4 = i32(47300)
-										t7 := m._strcspn(v1, i32(42912))
+										v4 = i32(47732)
+										t7 := m._strcspn(v1, i32(43340))
 										mem = m.memory
 										v3 = t7
 										if uint32(v3) < uint32(i32(8)) {
@@ -67681,14 +67833,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 										v5 = i32(8)
 									l9:
 										{
-											t8 := m._strncasecmp(v1+v5+i32(-8), i32(55688), i32(8))
+											t8 := m._strncasecmp(v1+v5+i32(-8), i32(56280), i32(8))
 											mem = m.memory
 											if t8 == 0 {
-												t9 := m._strncmp(v1+v3, i32(47428), i32(3))
+												t9 := m._strncmp(v1+v3, i32(47860), i32(3))
 												mem = m.memory
-												p10 := i32(40013)
+												p10 := i32(40438)
 												if t9 != 0 {
-													p10 = i32(47300)
+													p10 = i32(47732)
 												}
 												v4 = p10
 												goto l0
@@ -67720,14 +67872,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l3:
 			t11 := v0
 			v4 = v4 << 3
-			t12 := int32(load32(mem, uint32(v4+i32(55652))))
+			t12 := int32(load32(mem, uint32(v4+i32(56244))))
 			v6 = t12
 			store32(mem, uint32(t11), uint32(v6))
-			t13 := int32(load32(mem, uint32(v4+i32(55648))))
+			t13 := int32(load32(mem, uint32(v4+i32(56240))))
 			t14 := m._strlen(t13)
 			mem = m.memory
 			v5 = v1 + t14
-			t15 := m._strcspn(v5, i32(51483))
+			t15 := m._strcspn(v5, i32(51904))
 			mem = m.memory
 			v1 = t15
 			{
@@ -67746,7 +67898,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					}
 				}
 			l10:
-				v4 = i32(43374)
+				v4 = i32(43802)
 				t18 := m._strchr(v5+v1, i32(64))
 				mem = m.memory
 				if t18 != 0 {
@@ -67773,7 +67925,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				v1 = t20
 				store32(mem, uint64(uint32(v2))+68, uint32(v3))
 				store32(mem, uint64(uint32(v2))+64, uint32(v5))
-				t21 := int64(load64(mem, uint64(uint32(i32(0)))+55704))
+				t21 := int64(load64(mem, uint64(uint32(i32(0)))+56296))
 				store64(mem, uint64(uint32(v2))+328, uint64(t21))
 				if v1 == 0 {
 					goto l14
@@ -67784,7 +67936,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 			l14:
 				t22 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+56, uint64(t22))
-				v4 = i32(48858)
+				v4 = i32(49403)
 				t23 := v2 + i32(56)
 				v1 = v0 + i32(372)
 				t24 := m._decode(t23, v1, i32(512))
@@ -67794,7 +67946,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t25 := int64(load64(mem, uint64(uint32(v2))+328))
 				store64(mem, uint64(uint32(v2))+48, uint64(t25))
-				v4 = i32(48909)
+				v4 = i32(49454)
 				t26 := v2 + i32(48)
 				v6 = v0 + i32(884)
 				t27 := m._decode(t26, v6, i32(512))
@@ -67807,7 +67959,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t28 != 0 {
 						goto l15
 					}
-					v4 = i32(48474)
+					v4 = i32(48936)
 					if v3 != 0 {
 						goto l0
 					}
@@ -67815,14 +67967,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 					if t29&i32(255) != 0 {
 						goto l0
 					}
-					v4 = i32(51443)
+					v4 = i32(51864)
 					goto l0
 				}
 			l15:
 				if v3 != 0 {
 					goto l16
 				}
-				v4 = i32(51443)
+				v4 = i32(51864)
 				goto l0
 			l16:
 				v5 = v5 + v3 + i32(1)
@@ -67832,14 +67984,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		l12:
 			{
 				if v6 != i32(2) {
-					t46 := m._strcspn(v5, i32(51483))
+					t46 := m._strcspn(v5, i32(51904))
 					mem = m.memory
 					t47 := v2
-					v3 = t46
-					store64(mem, uint64(uint32(t47))+328, uint64(int64(uint32(v3))<<32|int64(uint32(v5))))
+					v1 = t46
+					store64(mem, uint64(uint32(t47))+328, uint64(int64(uint32(v1))<<32|int64(uint32(v5))))
 					{
 						{
-							if v3 == 0 {
+							if v1 == 0 {
 								goto l25
 							}
 							t48 := int32(mem[uint32(v5)])
@@ -67847,160 +67999,185 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 								goto l25
 							}
 							{
-								t49 := m._memchr(v5, i32(93), v3)
+								t49 := m._memchr(v5, i32(93), v1)
 								mem = m.memory
-								v4 = t49
-								if v4 != 0 {
+								v3 = t49
+								if v3 != 0 {
 									t50 := v2
-									v1 = v5 + i32(1)
-									store32(mem, uint64(uint32(t50))+328, uint32(v1))
+									v4 = v5 + i32(1)
+									store32(mem, uint64(uint32(t50))+328, uint32(v4))
 									t51 := v2
-									v1 = v4 - v1
-									store32(mem, uint64(uint32(t51))+332, uint32(v1))
-									v7 = v4 + i32(1)
+									v4 = v3 - v4
+									store32(mem, uint64(uint32(t51))+332, uint32(v4))
+									v6 = v3 + i32(1)
 									goto l27
 								}
-								v4 = i32(51400)
+								v4 = i32(51821)
 								goto l0
 							}
 						}
 					l25:
-						t52 := m._memchr(v5, i32(58), v3)
+						t52 := m._memchr(v5, i32(58), v1)
 						mem = m.memory
 						t53 := v2
-						v1 = t52
-						p54 := v5 + v3
-						if v1 != 0 {
-							p54 = v1
+						v4 = t52
+						p54 := v5 + v1
+						if v4 != 0 {
+							p54 = v4
 						}
-						v7 = p54
-						v1 = v7 - v5
-						store32(mem, uint64(uint32(t53))+332, uint32(v1))
+						v6 = p54
+						v4 = v6 - v5
+						store32(mem, uint64(uint32(t53))+332, uint32(v4))
 					}
 				l27:
-					if v1 != 0 {
+					if v4 != 0 {
 						t55 := int64(load64(mem, uint64(uint32(v2))+328))
 						store64(mem, uint64(uint32(v2))+40, uint64(t55))
-						v4 = i32(33259)
+						v4 = i32(33513)
 						t56 := v2 + i32(40)
-						v6 = v0 + i32(4)
-						t57 := m._decode(t56, v6, i32(256))
+						v3 = v0 + i32(4)
+						t57 := m._decode(t56, v3, i32(256))
 						mem = m.memory
 						if t57 == 0 {
 							goto l0
 						}
-						v4 = i32(43090)
-						t58 := m._rlk_idna(v6, v2+i32(64), i32(256))
+						v4 = i32(40366)
+						t58 := m._strpbrk(v3, i32(43231))
 						mem = m.memory
-						if t58 == 0 {
+						if t58 != 0 {
 							goto l0
 						}
+						t59 := m._strspn(v3, i32(48776))
+						mem = m.memory
+						t60 := int32(mem[uint32(v0+t59+i32(4))])
+						v7 = t60
 						{
-							t59 := int32(mem[uint32(v6)])
-							v1 = t59
-							if v1 == 0 {
+							t61 := m._strchr(v3, i32(58))
+							mem = m.memory
+							if t61 == 0 {
 								goto l29
 							}
-							v4 = v0 + i32(5)
-						l31:
-							{
-								t60 := _iscntrl(v1 & i32(255))
-								mem = m.memory
-								if t60 != 0 {
-									v4 = i32(29340)
-									goto l0
-								}
-								t61 := int32(mem[uint32(v4)])
-								v1 = t61
-								v4 = v4 + i32(1)
-								if v1 == 0 {
-									goto l29
-								}
-								goto l31
+							v7 = v7 & i32(255)
+							if v7 == 0 {
+								goto l29
+							}
+							if v7 != i32(37) {
+								goto l0
 							}
 						}
 					l29:
-						v4 = i32(29340)
-						t62 := m._strchr(v6, i32(32))
+						v4 = i32(43518)
+						t62 := m._rlk_idna(v3, v2+i32(64), i32(256))
 						mem = m.memory
-						if t62 != 0 {
+						if t62 == 0 {
+							goto l0
+						}
+						{
+							t63 := int32(mem[uint32(v3)])
+							v4 = t63
+							if v4 == 0 {
+								goto l30
+							}
+							v7 = v0 + i32(5)
+						l32:
+							{
+								t64 := _iscntrl(v4 & i32(255))
+								mem = m.memory
+								if t64 != 0 {
+									v4 = i32(29594)
+									goto l0
+								}
+								t65 := int32(mem[uint32(v7)])
+								v4 = t65
+								v7 = v7 + i32(1)
+								if v4 == 0 {
+									goto l30
+								}
+								goto l32
+							}
+						}
+					l30:
+						v4 = i32(29594)
+						t66 := m._strchr(v3, i32(32))
+						mem = m.memory
+						if t66 != 0 {
 							goto l0
 						}
 						store32(mem, uint64(uint32(v0))+260, uint32(i32(6379)))
 						{
-							v8 = v3 + v5
-							v3 = v8 - v7
+							v8 = v1 + v5
+							v3 = v8 - v6
 							if v3 == 0 {
-								goto l32
+								goto l33
 							}
-							v4 = i32(51422)
-							t63 := int32(mem[uint32(v7)])
-							if t63 != i32(58) {
+							v4 = i32(51843)
+							t67 := int32(mem[uint32(v6)])
+							if t67 != i32(58) {
 								goto l0
 							}
 							v1 = i32(0)
 							store32(mem, uint64(uint32(v0))+260, uint32(i32(0)))
-							v4 = i32(48532)
-							v6 = v3 + i32(-1)
-							if v6 == 0 {
+							v4 = i32(48994)
+							v7 = v3 + i32(-1)
+							if v7 == 0 {
 								goto l0
 							}
-							v3 = v7 + i32(1)
-						l33:
+							v3 = v6 + i32(1)
+						l34:
 							{
-								t64 := int32(mem[uint32(v3)])
-								v7 = t64
-								if uint32((v7+i32(-58))&i32(255)) < uint32(i32(246)) {
+								t68 := int32(mem[uint32(v3)])
+								v6 = t68
+								if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
 									goto l0
 								}
-								t65 := v0
-								v1 = v1*i32(10) + v7 + i32(-48)
-								store32(mem, uint64(uint32(t65))+260, uint32(v1))
+								t69 := v0
+								v1 = v1*i32(10) + v6 + i32(-48)
+								store32(mem, uint64(uint32(t69))+260, uint32(v1))
 								if uint32(v1) > uint32(i32(0xffff)) {
 									goto l0
 								}
 								v3 = v3 + i32(1)
-								v6 = v6 + i32(-1)
-								if v6 != 0 {
-									goto l33
+								v7 = v7 + i32(-1)
+								if v7 != 0 {
+									goto l34
 								}
 							}
 							if v1 == 0 {
 								goto l0
 							}
 						}
-					l32:
+					l33:
 						{
-							t66 := m._strpbrk(v5, i32(51484))
+							t70 := m._strpbrk(v5, i32(51905))
 							mem = m.memory
-							v1 = t66
+							v1 = t70
 							if v1 == 0 {
-								t75 := int32(mem[uint32(v8)])
-								t76 := v8
-								var p77 int32
-								if t75 == i32(47) {
-									p77 = 1
+								t79 := int32(mem[uint32(v8)])
+								t80 := v8
+								var p81 int32
+								if t79 == i32(47) {
+									p81 = 1
 								}
-								v1 = t76 + p77
-								t78 := m._strlen(v1)
+								v1 = t80 + p81
+								t82 := m._strlen(v1)
 								mem = m.memory
-								v3 = t78
+								v3 = t82
 								if v3 == 0 {
 									goto l23
 								}
 								v5 = i32(0)
 								store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
-							l35:
+							l36:
 								{
-									v4 = i32(29770)
-									t79 := int32(mem[uint32(v1)])
-									v6 = t79
+									v4 = i32(30024)
+									t83 := int32(mem[uint32(v1)])
+									v6 = t83
 									if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
 										goto l0
 									}
-									t80 := v0
+									t84 := v0
 									v5 = v5*i32(10) + v6 + i32(-48)
-									store32(mem, uint64(uint32(t80))+368, uint32(v5))
+									store32(mem, uint64(uint32(t84))+368, uint32(v5))
 									if uint32(v5) > uint32(i32(0xffff)) {
 										goto l0
 									}
@@ -68009,53 +68186,53 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 									if v3 == 0 {
 										goto l23
 									}
-									goto l35
+									goto l36
 								}
 							}
 							v4 = i32(13500)
-							t67 := int32(mem[uint32(v1)])
-							if t67 == i32(35) {
+							t71 := int32(mem[uint32(v1)])
+							if t71 == i32(35) {
 								goto l0
 							}
-							v4 = i32(38464)
-							t68 := m._strstr(v1, i32(42728))
-							mem = m.memory
-							if t68 != 0 {
-								goto l0
-							}
-							t69 := m._strstr(v1, i32(42737))
-							mem = m.memory
-							if t69 != 0 {
-								goto l0
-							}
-							v4 = i32(40657)
-							t70 := m._strstr(v1, i32(42796))
-							mem = m.memory
-							if t70 != 0 {
-								goto l0
-							}
-							t71 := m._strstr(v1, i32(42801))
-							mem = m.memory
-							if t71 != 0 {
-								goto l0
-							}
-							v4 = i32(39839)
-							t72 := m._strstr(v1, i32(42769))
+							v4 = i32(38779)
+							t72 := m._strstr(v1, i32(43153))
 							mem = m.memory
 							if t72 != 0 {
 								goto l0
 							}
-							t73 := m._strstr(v1, i32(42780))
+							t73 := m._strstr(v1, i32(43162))
 							mem = m.memory
-							p74 := i32(12170)
 							if t73 != 0 {
-								p74 = i32(39839)
+								goto l0
 							}
-							v4 = p74
+							v4 = i32(41082)
+							t74 := m._strstr(v1, i32(43221))
+							mem = m.memory
+							if t74 != 0 {
+								goto l0
+							}
+							t75 := m._strstr(v1, i32(43226))
+							mem = m.memory
+							if t75 != 0 {
+								goto l0
+							}
+							v4 = i32(40197)
+							t76 := m._strstr(v1, i32(43194))
+							mem = m.memory
+							if t76 != 0 {
+								goto l0
+							}
+							t77 := m._strstr(v1, i32(43205))
+							mem = m.memory
+							p78 := i32(12170)
+							if t77 != 0 {
+								p78 = i32(40197)
+							}
+							v4 = p78
 							goto l0
 						}
 					}
-					v4 = i32(32274)
+					v4 = i32(32528)
 					goto l0
 				}
 				t31 := m._strchr(v5, i32(63))
@@ -68085,7 +68262,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				}
 				t34 := int64(load64(mem, uint64(uint32(v2))+64))
 				store64(mem, uint64(uint32(v2))+32, uint64(t34))
-				v4 = i32(33293)
+				v4 = i32(33547)
 				t35 := v2 + i32(32)
 				v1 = v0 + i32(264)
 				t36 := m._decode(t35, v1, i32(104))
@@ -68105,7 +68282,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 						t38 := _iscntrl(v1 & i32(255))
 						mem = m.memory
 						if t38 != 0 {
-							v4 = i32(29305)
+							v4 = i32(29559)
 							goto l0
 						}
 						t39 := int32(mem[uint32(v4)])
@@ -68121,8 +68298,8 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				if v3 == 0 {
 					goto l23
 				}
-				v4 = i32(29259)
-				t40 := m._strncmp(v3, i32(42796), i32(4))
+				v4 = i32(29513)
+				t40 := m._strncmp(v3, i32(43221), i32(4))
 				mem = m.memory
 				if t40 != 0 {
 					goto l0
@@ -68147,7 +68324,7 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 				store32(mem, uint64(uint32(v0))+368, uint32(i32(0)))
 			l24:
 				{
-					v4 = i32(29770)
+					v4 = i32(30024)
 					t44 := int32(mem[uint32(v1)])
 					v6 = t44
 					if uint32((v6+i32(-58))&i32(255)) < uint32(i32(246)) {
@@ -68174,38 +68351,168 @@ l0:
 	memory_zero(mem, uint32(v1), uint32(i32(512)))
 	v1 = v0 + i32(884)
 	memory_zero(mem, uint32(v1), uint32(i32(512)))
-	goto l36
+	goto l37
 l23:
-	v1 = v0 + i32(1396)
+	v3 = v0 + i32(1396)
 	{
 		{
-			t81 := int32(load32(mem, uint32(v0)))
-			if t81 != i32(2) {
+			t85 := int32(load32(mem, uint32(v0)))
+			if t85 != i32(2) {
+				goto l38
+			}
+			v5 = v0 + i32(264)
+			t86 := m._strspn(v5, i32(47862))
+			mem = m.memory
+			v1 = v5 + t86
+			t87 := m._strcspn(v1, i32(47862))
+			mem = m.memory
+			v8 = t87
+			t88 := m._strchr(v1, i32(58))
+			mem = m.memory
+			v4 = t88
+			v7 = i32(0)
+			t89 := m._strrchr(v1, i32(64))
+			mem = m.memory
+			v6 = t89
+			{
+				t90 := v4
+				v9 = v1 + i32(1)
+				if t90 != v9 {
+					goto l39
+				}
+				t91 := int32(mem[uint64(uint32(v4))+1])
+				v7 = t91
+				var p92 int32
+				if v7 == i32(47) {
+					p92 = 1
+				}
+				var p93 int32
+				if v7 == i32(92) {
+					p93 = 1
+				}
+				v7 = p92 | p93
+			}
+		l39:
+			v8 = v1 + v8
+			{
+				if v4 == 0 {
+					goto l40
+				}
+				if v6 == 0 {
+					goto l40
+				}
+				if uint32(v4) >= uint32(v6) {
+					goto l40
+				}
+				if v7 != 0 {
+					goto l40
+				}
+				{
+					if uint32(v4) < uint32(v8) {
+						goto l41
+					}
+					t94 := int32(mem[uint64(uint32(v4))+1])
+					if t94 == i32(47) {
+						goto l41
+					}
+					t95 := m._strcspn(v1, i32(52290))
+					mem = m.memory
+					if uint32(v1+t95) >= uint32(v4) {
+						goto l40
+					}
+				}
+			l41:
+				v1 = v4 + i32(1)
+				v4 = v6 + (v4 ^ i32(-1))
+				goto l42
+			l40:
+				{
+					if v6 == 0 {
+						goto l43
+					}
+					t96 := int32(mem[uint32(v8+i32(-1))])
+					if t96 != i32(64) {
+						goto l43
+					}
+					v4 = v6 - v1
+					goto l42
+				}
+			l43:
+				;
+				var p97 int32
+				if v4 != v1 {
+					p97 = 1
+				}
+				v4 = p97
+				v7 = i32(0)
+				v1 = v5
+				if v4 != 0 {
+					goto l44
+				}
+				t98 := m._strlen(v9)
+				mem = m.memory
+				v4 = t98
+				v1 = v9
+			}
+		l42:
+			v7 = v1 - v5
+			v6 = i32(48932)
+			if v4 != 0 {
+				goto l45
+			}
+		l44:
+			v6 = i32(52682)
+			v4 = i32(0)
+		l45:
+			store32(mem, uint64(uint32(v2))+8, uint32(v6))
+			store32(mem, uint64(uint32(v2))+4, uint32(v5))
+			store32(mem, uint32(v2), uint32(v7))
+			store32(mem, uint64(uint32(v2))+12, uint32(v1+v4))
+			_ = m._snprintf(v3, i32(272), i32(18099), v2)
+			mem = m.memory
+			t100 := int32(mem[uint32(v3)])
+			if t100 == 0 {
+				goto l46
+			}
+			v1 = i32(0)
+		l48:
+			{
+				v5 = v0 + v1
+				t101 := m._strncasecmp(v5+i32(1396), i32(56304), i32(9))
+				mem = m.memory
+				if t101 != 0 {
+					v1 = v1 + i32(1)
+					v4 = i32(0)
+					t103 := int32(mem[uint32(v5+i32(1397))])
+					if t103 != 0 {
+						goto l48
+					}
+					goto l37
+				}
+				v4 = i32(0)
+				_ = m._snprintf(v5+i32(1405), i32(263)-v1, i32(48932), i32(0))
+				mem = m.memory
 				goto l37
 			}
-			store32(mem, uint32(v2), uint32(v0+i32(264)))
-			_ = m._snprintf(v1, i32(272), i32(18780), v2)
-			mem = m.memory
-			goto l38
 		}
-	l37:
-		v4 = v0 + i32(4)
-		t83 := m._strchr(v4, i32(58))
+	l38:
+		v1 = v0 + i32(4)
+		t104 := m._strchr(v1, i32(58))
 		mem = m.memory
-		v5 = t83
-		t84 := int32(load32(mem, uint64(uint32(v0))+260))
-		store32(mem, uint64(uint32(v2))+20, uint32(t84))
-		store32(mem, uint64(uint32(v2))+16, uint32(v4))
-		t86 := v1
-		p85 := i32(11145)
-		if v5 != 0 {
-			p85 = i32(11151)
+		v4 = t104
+		t105 := int32(load32(mem, uint64(uint32(v0))+260))
+		store32(mem, uint64(uint32(v2))+20, uint32(t105))
+		store32(mem, uint64(uint32(v2))+16, uint32(v1))
+		t107 := v3
+		p106 := i32(11145)
+		if v4 != 0 {
+			p106 = i32(11151)
 		}
-		_ = m._snprintf(t86, i32(272), p85, v2+i32(16))
+		_ = m._snprintf(t107, i32(272), p106, v2+i32(16))
 	}
-l38:
+l46:
 	v4 = i32(0)
-l36:
+l37:
 	m.___stack_pointer = v2 + i32(336)
 	return v4
 }
@@ -68375,12 +68682,12 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._strcmp(v2, i32(43515))
+		t2 := m._strcmp(v2, i32(43943))
 		if t2 == 0 {
 			goto l0
 		}
 		{
-			t3 := m._strncmp(v2, i32(48344), i32(4))
+			t3 := m._strncmp(v2, i32(48801), i32(4))
 			if t3 == 0 {
 				goto l1
 			}
@@ -68388,7 +68695,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t4 := m._strspn(v2, i32(42985))
+			t4 := m._strspn(v2, i32(43413))
 			v3 = t4
 			if uint32(v3+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -68412,7 +68719,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t6 := m._strncmp(v2, i32(43201), i32(3))
+			t6 := m._strncmp(v2, i32(43629), i32(3))
 			if t6 > i32(0) {
 				goto l0
 			}
@@ -68429,7 +68736,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(5)
-			t8 := m._strspn(v2, i32(42985))
+			t8 := m._strspn(v2, i32(43413))
 			v0 = t8
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -68453,7 +68760,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t10 := m._strncmp(v2, i32(43201), i32(3))
+			t10 := m._strncmp(v2, i32(43629), i32(3))
 			if t10 > i32(0) {
 				goto l0
 			}
@@ -68470,7 +68777,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t12 := m._strspn(v2, i32(42985))
+			t12 := m._strspn(v2, i32(43413))
 			v0 = t12
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -68494,7 +68801,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t14 := m._strncmp(v2, i32(43201), i32(3))
+			t14 := m._strncmp(v2, i32(43629), i32(3))
 			if t14 > i32(0) {
 				goto l0
 			}
@@ -68511,7 +68818,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t16 := m._strspn(v2, i32(42985))
+			t16 := m._strspn(v2, i32(43413))
 			v0 = t16
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -68532,7 +68839,7 @@ func (m *Module) _rlk_url_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t18 := m._strncmp(v2, i32(43201), i32(3))
+			t18 := m._strncmp(v2, i32(43629), i32(3))
 			if t18 > i32(0) {
 				goto l0
 			}
@@ -68558,12 +68865,12 @@ func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
 	v5 = t1
 	{
 		{
-			t2 := int32(load32(mem, uint32(v0+i32(9436))))
+			t2 := int32(load32(mem, uint32(v0+i32(9468))))
 			v6 = t2
 			if v6 == 0 {
 				goto l0
 			}
-			v7 = v0 + i32(9448)
+			v7 = v0 + i32(9488)
 			v8 = v6
 		l2:
 			{
@@ -68582,11 +68889,11 @@ func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
 			}
 		}
 	l0:
-		store32(mem, uint64(uint32(v0))+9436, uint32(v6+i32(1)))
-		store64(mem, uint32(v0+v6<<3+i32(9448)), uint64(v1))
+		store32(mem, uint64(uint32(v0))+9468, uint32(v6+i32(1)))
+		store64(mem, uint32(v0+v6<<3+i32(9488)), uint64(v1))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2))
 		store32(mem, uint32(v4), uint32(v3))
-		_ = m._snprintf(v4+i32(16), i32(1034), i32(17657), v4)
+		_ = m._snprintf(v4+i32(16), i32(1034), i32(17781), v4)
 		mem = m.memory
 		{
 			t5 := int32(mem[uint64(uint32(v4))+16])
@@ -68612,12 +68919,12 @@ func (m *Module) _rlk_warn_once(v0 int32, v1 int64, v2, v3 int32) {
 		}
 	l3:
 		{
-			t7 := int32(load32(mem, uint64(uint32(v0))+9424))
+			t7 := int32(load32(mem, uint64(uint32(v0))+9456))
 			v7 = t7
 			if v7 == 0 {
 				goto l6
 			}
-			t8 := int32(load32(mem, uint32(v0+i32(9428))))
+			t8 := int32(load32(mem, uint32(v0+i32(9460))))
 			m.t0[uint(v7)].(func(int32, int32))(v4+i32(16)|i32(9), t8)
 			mem = m.memory
 		}
@@ -68650,7 +68957,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v3 = v0 + i32(4936)
-				t2 := m._strncmp(v3, i32(48397), i32(8))
+				t2 := m._strncmp(v3, i32(48854), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -68659,7 +68966,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v3, i32(48415), i32(9))
+			t3 := m._strncmp(v3, i32(48872), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -68675,7 +68982,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 l0:
 	t6 := int32(load32(mem, uint32(v0)))
 	v4 = t6
-	t7 := int32(load32(mem, uint64(uint32(v4))+10480))
+	t7 := int32(load32(mem, uint64(uint32(v4))+10520))
 	t8 := v4
 	v5 = t7
 	t9 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -68687,8 +68994,8 @@ l0:
 	if v2 != 0 {
 		p12 = t10 | i32_shl(i32(1), v7)
 	}
-	store32(mem, uint64(uint32(t8))+10480, uint32(p12))
-	t13 := int32(load32(mem, uint64(uint32(v4))+10476))
+	store32(mem, uint64(uint32(t8))+10520, uint32(p12))
+	t13 := int32(load32(mem, uint64(uint32(v4))+10516))
 	t14 := v4
 	v5 = t13
 	t15 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -68698,7 +69005,7 @@ l0:
 	if v3 != 0 {
 		p17 = t16 | i32_shl(i32(1), v6)
 	}
-	store32(mem, uint64(uint32(t14))+10476, uint32(p17))
+	store32(mem, uint64(uint32(t14))+10516, uint32(p17))
 	{
 		if v2 == 0 {
 			goto l3
@@ -68710,7 +69017,7 @@ l0:
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+32, uint32(v0+i32(1404)))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(30320), v1+i32(32))
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(30574), v1+i32(32))
 		mem = m.memory
 		m._warn(v0, i32(0), v1+i32(112))
 		mem = m.memory
@@ -68723,7 +69030,7 @@ l3:
 		{
 			t20 := int32(load32(mem, uint32(v0)))
 			v4 = t20
-			t21 := int32(mem[uint32(v4+i32(9432))])
+			t21 := int32(mem[uint32(v4+i32(9464))])
 			if t21 == 0 {
 				goto l5
 			}
@@ -68738,7 +69045,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(18720), v1+i32(16))
+			m._rlk_trace(v4, i32(18974), v1+i32(16))
 			mem = m.memory
 			goto l4
 		}
@@ -68750,15 +69057,15 @@ l3:
 		mem = m.memory
 		v2 = t27
 		t29 := v1
-		p28 := i32(37960)
+		p28 := i32(38214)
 		if v4 == i32(27) {
-			p28 = i32(29419)
+			p28 = i32(29673)
 		}
 		store32(mem, uint64(uint32(t29))+12, uint32(p28))
 		store32(mem, uint64(uint32(v1))+8, uint32(v3))
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(v0+i32(1404)))
-		_ = m._snprintf(v1+i32(112), i32(1024), i32(35406), v1)
+		_ = m._snprintf(v1+i32(112), i32(1024), i32(35660), v1)
 		m._warn(v0, i32(1), v1+i32(112))
 	}
 l4:
@@ -68837,12 +69144,12 @@ l1:
 	v0 = t11
 	{
 		{
-			t12 := int32(load32(mem, uint32(v4+i32(9436))))
+			t12 := int32(load32(mem, uint32(v4+i32(9468))))
 			v7 = t12
 			if v7 == 0 {
 				goto l7
 			}
-			v5 = v4 + i32(9448)
+			v5 = v4 + i32(9488)
 			v8 = v7
 		l9:
 			{
@@ -68861,11 +69168,11 @@ l1:
 			}
 		}
 	l7:
-		store32(mem, uint64(uint32(v4))+9436, uint32(v7+i32(1)))
-		store64(mem, uint32(v4+v7<<3+i32(9448)), uint64(v6))
+		store32(mem, uint64(uint32(v4))+9468, uint32(v7+i32(1)))
+		store64(mem, uint32(v4+v7<<3+i32(9488)), uint64(v6))
 		store32(mem, uint64(uint32(v3))+4, uint32(v2))
 		store32(mem, uint32(v3), uint32(v9))
-		_ = m._snprintf(v3+i32(16), i32(1034), i32(17657), v3)
+		_ = m._snprintf(v3+i32(16), i32(1034), i32(17781), v3)
 		mem = m.memory
 		{
 			t15 := int32(mem[uint64(uint32(v3))+16])
@@ -68891,12 +69198,12 @@ l1:
 		}
 	l10:
 		{
-			t17 := int32(load32(mem, uint64(uint32(v4))+9424))
+			t17 := int32(load32(mem, uint64(uint32(v4))+9456))
 			v5 = t17
 			if v5 == 0 {
 				goto l13
 			}
-			t18 := int32(load32(mem, uint32(v4+i32(9428))))
+			t18 := int32(load32(mem, uint32(v4+i32(9460))))
 			m.t0[uint(v5)].(func(int32, int32))(v3+i32(16)|i32(9), t18)
 			mem = m.memory
 		}
@@ -68931,11 +69238,11 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 	store64(mem, uint64(uint32(v4))+40, uint64(i64(0)))
 	store64(mem, uint64(uint32(v4))+32, uint64(i64(0)))
 	{
-		t2 := int32(load32(mem, uint32(v5+i32(9440))))
+		t2 := int32(load32(mem, uint32(v5+i32(9472))))
 		if t2 == i32(16) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint32(v5+i32(9436))))
+		t3 := int32(load32(mem, uint32(v5+i32(9468))))
 		v6 = t3
 		t4 := int32(mem[uint32(v3)])
 		v7 = t4
@@ -68953,23 +69260,23 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			if v7 != 0 {
 				goto l1
 			}
-			v3 = i32(32327)
-			v2 = i32(48659)
+			v3 = i32(32581)
+			v2 = i32(49204)
 			goto l2
 		l1:
 			t9 := m._strlen(v3)
 			mem = m.memory
 			m._rlk_server_text(v0, v4+i32(32), i32(64), v3, t9)
 			mem = m.memory
-			v3 = i32(51913)
-			v2 = i32(52256)
+			v3 = i32(52339)
+			v2 = i32(52682)
 		}
 	l2:
 		store32(mem, uint64(uint32(v4))+28, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v3))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(32)))
 		store32(mem, uint64(uint32(v4))+16, uint32(v4+i32(96)))
-		_ = m._snprintf(v4+i32(208), i32(1024), i32(17790), v4+i32(16))
+		_ = m._snprintf(v4+i32(208), i32(1024), i32(17997), v4+i32(16))
 		mem = m.memory
 		t11 := int32(load32(mem, uint32(v0)))
 		v7 = t11
@@ -69030,12 +69337,12 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		v1 = t20
 		{
 			{
-				t21 := int32(load32(mem, uint32(v7+i32(9436))))
+				t21 := int32(load32(mem, uint32(v7+i32(9468))))
 				v2 = t21
 				if v2 == 0 {
 					goto l10
 				}
-				v0 = v7 + i32(9448)
+				v0 = v7 + i32(9488)
 				v3 = v2
 			l12:
 				{
@@ -69054,11 +69361,11 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 				}
 			}
 		l10:
-			store32(mem, uint64(uint32(v7))+9436, uint32(v2+i32(1)))
-			store64(mem, uint32(v7+v2<<3+i32(9448)), uint64(v9))
+			store32(mem, uint64(uint32(v7))+9468, uint32(v2+i32(1)))
+			store64(mem, uint32(v7+v2<<3+i32(9488)), uint64(v9))
 			store32(mem, uint32(v4), uint32(v8))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(208)))
-			_ = m._snprintf(v4+i32(1232), i32(1034), i32(17657), v4)
+			_ = m._snprintf(v4+i32(1232), i32(1034), i32(17781), v4)
 			mem = m.memory
 			{
 				t24 := int32(mem[uint64(uint32(v4))+1232])
@@ -69084,12 +69391,12 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			}
 		l13:
 			{
-				t26 := int32(load32(mem, uint64(uint32(v7))+9424))
+				t26 := int32(load32(mem, uint64(uint32(v7))+9456))
 				v0 = t26
 				if v0 == 0 {
 					goto l16
 				}
-				t27 := int32(load32(mem, uint32(v7+i32(9428))))
+				t27 := int32(load32(mem, uint32(v7+i32(9460))))
 				m.t0[uint(v0)].(func(int32, int32))(v4+i32(1232)|i32(9), t27)
 				mem = m.memory
 			}
@@ -69105,12 +69412,173 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			mem = m.memory
 		}
 	l11:
-		t31 := int32(load32(mem, uint64(uint32(v5))+9436))
-		t32 := int32(load32(mem, uint64(uint32(v5))+9440))
-		store32(mem, uint64(uint32(v5))+9440, uint32(t31-v6+t32))
+		t31 := int32(load32(mem, uint64(uint32(v5))+9468))
+		t32 := int32(load32(mem, uint64(uint32(v5))+9472))
+		store32(mem, uint64(uint32(v5))+9472, uint32(t31-v6+t32))
 	}
 l0:
 	m.___stack_pointer = v4 + i32(2272)
+}
+func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
+	var v2, v3, v4 int32
+	var v5 int64
+	var v6, v7, v8 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(2096)
+	m.___stack_pointer = v2
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint32(v0+i32(9476))))
+		if t1 == i32(32) {
+			goto l0
+		}
+		t2 := int32(load32(mem, uint32(v0+i32(9468))))
+		v3 = t2
+		store32(mem, uint64(uint32(v2))+16, uint32(v1))
+		_ = m._snprintf(v2+i32(32), i32(1024), i32(18900), v2+i32(16))
+		mem = m.memory
+		{
+			t4 := m._strlen(v2 + i32(32))
+			mem = m.memory
+			v4 = t4
+			if v4 != 0 {
+				goto l1
+			}
+			v5 = i64(-0x340d631b7bdddcdb)
+			goto l2
+		}
+	l1:
+		v6 = v4 & i32(3)
+		if uint32(v4+i32(-1)) >= uint32(i32(3)) {
+			goto l3
+		}
+		v5 = i64(-0x340d631b7bdddcdb)
+		v7 = i32(0)
+		goto l4
+	l3:
+		v8 = v4 & i32(-4)
+		v5 = i64(-0x340d631b7bdddcdb)
+		v7 = i32(0)
+	l5:
+		{
+			t5 := v5
+			v1 = v2 + i32(32) + v7
+			t6 := int64(mem[uint32(v1)])
+			t7 := int64(mem[uint32(v1+i32(1))])
+			t8 := int64(mem[uint32(v1+i32(2))])
+			t9 := int64(mem[uint32(v1+i32(3))])
+			v5 = ((((t5^t6)*i64(0x100000001b3)^t7)*i64(0x100000001b3)^t8)*i64(0x100000001b3) ^ t9) * i64(0x100000001b3)
+			t10 := v8
+			v7 = v7 + i32(4)
+			if t10 != v7 {
+				goto l5
+			}
+		}
+	l4:
+		if v6 == 0 {
+			goto l6
+		}
+		v1 = v2 + i32(32) + v7
+	l7:
+		{
+			t11 := int64(mem[uint32(v1)])
+			v5 = (v5 ^ t11) * i64(0x100000001b3)
+			v1 = v1 + i32(1)
+			v6 = v6 + i32(-1)
+			if v6 != 0 {
+				goto l7
+			}
+		}
+	l6:
+		v5 = v5 | i64(1)
+	l2:
+		t12 := int64(load32(mem, uint32(v0+i32(9480))))
+		v5 = v5 + t12
+		t13 := int32(load32(mem, uint64(uint32(v0))+40))
+		v8 = t13
+		{
+			{
+				t14 := int32(load32(mem, uint64(uint32(v0))+9468))
+				v6 = t14
+				if v6 == 0 {
+					goto l8
+				}
+				v1 = v0 + i32(9488)
+				v7 = v6
+			l10:
+				{
+					t15 := int64(load64(mem, uint32(v1)))
+					if t15 == v5 {
+						goto l9
+					}
+					v1 = v1 + i32(8)
+					v7 = v7 + i32(-1)
+					if v7 != 0 {
+						goto l10
+					}
+				}
+				if v6 == i32(128) {
+					goto l9
+				}
+			}
+		l8:
+			store32(mem, uint64(uint32(v0))+9468, uint32(v6+i32(1)))
+			store64(mem, uint32(v0+v6<<3+i32(9488)), uint64(v5))
+			store32(mem, uint32(v2), uint32(v4))
+			store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(32)))
+			_ = m._snprintf(v2+i32(1056), i32(1034), i32(17781), v2)
+			mem = m.memory
+			{
+				t17 := int32(mem[uint64(uint32(v2))+1056])
+				v7 = t17
+				if v7 == 0 {
+					goto l11
+				}
+				v1 = v2 + i32(1056)
+			l13:
+				{
+					if uint32((v7+i32(-127))&i32(255)) > uint32(i32(160)) {
+						goto l12
+					}
+					mem[uint32(v1)] = byte(i32(63))
+				l12:
+					v1 = v1 + i32(1)
+					t18 := int32(mem[uint32(v1)])
+					v7 = t18
+					if v7 != 0 {
+						goto l13
+					}
+				}
+			}
+		l11:
+			{
+				t19 := int32(load32(mem, uint64(uint32(v0))+9456))
+				v1 = t19
+				if v1 == 0 {
+					goto l14
+				}
+				t20 := int32(load32(mem, uint32(v0+i32(9460))))
+				m.t0[uint(v1)].(func(int32, int32))(v2+i32(1056)|i32(9), t20)
+				mem = m.memory
+			}
+		l14:
+			t21 := int32(load32(mem, uint32(v8)))
+			t22 := int32(load32(mem, uint64(uint32(t21))+44))
+			v1 = t22
+			if v1 == 0 {
+				goto l9
+			}
+			t23 := int32(load32(mem, uint64(uint32(v8))+4))
+			m.t0[uint(v1)].(func(int32, int32))(t23, v2+i32(1056))
+			mem = m.memory
+		}
+	l9:
+		t24 := int32(load32(mem, uint64(uint32(v0))+9468))
+		t25 := int32(load32(mem, uint64(uint32(v0))+9476))
+		store32(mem, uint64(uint32(v0))+9476, uint32(t24-v3+t25))
+	}
+l0:
+	m.___stack_pointer = v2 + i32(2096)
 }
 func (m *Module) _rlk_digits(v0, v1 int32) int32 {
 	var v2 int64
@@ -69176,7 +69644,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(32477)
+	v3 = i32(32731)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -69344,13 +69812,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(55712)
+						return i32(56320)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(55984))))
+						t17 := int32(load32(mem, uint32(v3+i32(56592))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -69380,7 +69848,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(55992))))
+							t22 := int64(load64(mem, uint32(v3+i32(56600))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -69390,7 +69858,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(55712)
+							return i32(56320)
 						}
 					}
 				l16:
@@ -69398,7 +69866,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(55712)
+					return i32(56320)
 				}
 			l19:
 				v12 = v18 + v14
@@ -69407,7 +69875,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(55712)
+				v3 = i32(56320)
 				if v7 != v0 {
 					goto l0
 				}
@@ -69444,7 +69912,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(55776)
+		v3 = i32(56384)
 		if v8 == 0 {
 			goto l0
 		}
@@ -69615,11 +70083,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(47287))
+			t6 := m._strstr(v2, i32(47719))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(39696))
+			t7 := m._strstr(v2, i32(40054))
 			if t7 != 0 {
 				goto l3
 			}
@@ -69653,13 +70121,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(52256)
+	p3 := i32(52682)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(48393)
+		p3 = i32(48850)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(55984)
+		p5 = i32(56592)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -69690,7 +70158,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(64648))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(65256))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -69765,11 +70233,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(56028))))
+			t6 := int32(load32(mem, uint32(v3+i32(56636))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(56024))])
+			t7 := int32(mem[uint32(v3+i32(56632))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(56020))))
+			t8 := int32(load32(mem, uint32(v3+i32(56628))))
 			v6 = t8
 			goto l9
 		}
@@ -69971,7 +70439,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(56106))])
+				t45 := int32(mem[uint32(v7+i32(56714))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -70043,7 +70511,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(56106))])
+			t52 := int32(mem[uint32(v5+i32(56714))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -70243,7 +70711,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(56112))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(56720))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -70665,7 +71133,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(42934))])
+							t59 := int32(mem[uint32(t58+v4+i32(43362))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -70713,7 +71181,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(42934))])
+					t68 := int32(mem[uint32(v6+i32(43362))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -70782,21 +71250,21 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(56)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56128))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(56736))))
 		v1 = t0
 	}
 l0:
 	return v1
 }
 func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
-	var v3, v4, v5, v6, v7, v8, v9, v10 int32
+	var v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(32)
 	m.___stack_pointer = v3
-	t1 := m._strspn(v2, i32(39701))
+	t1 := m._strspn(v2, i32(40059))
 	t2 := v2
 	v4 = t1
-	t3 := m._strncmp(v2+v4, i32(47428), i32(3))
+	t3 := m._strncmp(v2+v4, i32(47860), i32(3))
 	p4 := v4 + i32(3)
 	if t3 != 0 {
 		p4 = i32(0)
@@ -70810,7 +71278,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		p6 = v6 + i32(1)
 	}
 	v4 = p6
-	t7 := m._strspn(v4, i32(39620))
+	t7 := m._strspn(v4, i32(39978))
 	v7 = t7
 	mem := m.memory
 	{
@@ -70818,7 +71286,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		if t8 != i32(91) {
 			goto l0
 		}
-		t9 := m._strspn(v4+i32(1), i32(42971))
+		t9 := m._strspn(v4+i32(1), i32(43399))
 		mem = m.memory
 		v7 = t9 + i32(1)
 		t10 := int32(mem[uint32(v4+v7)])
@@ -70837,7 +71305,7 @@ l0:
 			goto l1
 		}
 		v8 = v8 + i32(1)
-		t14 := m._strspn(v8, i32(42985))
+		t14 := m._strspn(v8, i32(43413))
 		mem = m.memory
 		v9 = t14
 		if uint32(v9+i32(-1)) > uint32(i32(4)) {
@@ -70859,97 +71327,133 @@ l0:
 	}
 l1:
 	{
+		if v5 != 0 {
+			goto l3
+		}
+		t16 := m._memchr(v4, i32(58), v7)
+		mem = m.memory
+		p17 := i32(0)
+		if t16 != 0 {
+			p17 = v7
+		}
+		v7 = p17
+	}
+l3:
+	{
 		{
 			{
 				{
-					if v5 != 0 {
+					t18 := m._strcspn(v2, i32(48890))
+					mem = m.memory
+					t19 := m._strchr(v2+t18, i32(61))
+					mem = m.memory
+					v8 = t19
+					if v8 == 0 {
+						goto l4
+					}
+					v9 = i32(0)
+					v10 = i32(0)
+					if uint32(v8) < uint32(v4) {
+						goto l5
+					}
+				}
+			l4:
+				v9 = i32(0)
+				v10 = i32(0)
+				v8 = v4 + v7
+				t20 := m._strstr(v8, i32(45791))
+				mem = m.memory
+				if t20 != 0 {
+					goto l5
+				}
+				{
+					t21 := int32(mem[uint32(v8)])
+					v11 = t21
+					if v11 != i32(58) {
 						if v7 != 0 {
-							goto l6
+							goto l8
 						}
 						v9 = i32(0)
 						v10 = i32(0)
 						goto l5
 					}
 					v9 = i32(0)
-					t16 := m._memchr(v4, i32(58), v7)
+					t22 := m._strchr(v8+i32(1), i32(58))
 					mem = m.memory
-					if t16 != 0 {
-						goto l4
+					if t22 == 0 {
+						goto l7
 					}
 					v10 = i32(0)
 					goto l5
 				}
-			l4:
+			l7:
 				v10 = i32(0)
 				if v7 == 0 {
 					goto l5
 				}
-			l6:
-				v8 = v4 + v7
-				t17 := m._strcmp(v8, i32(42912))
+			l8:
+				t23 := m._strcmp(v8, i32(43340))
 				mem = m.memory
-				if t17 == 0 {
-					goto l7
+				if t23 == 0 {
+					goto l9
 				}
-				t18 := int32(mem[uint32(v8)])
-				v10 = t18
-				if v10 == 0 {
-					goto l7
+				if v11 == 0 {
+					goto l9
 				}
 				v9 = i32(1)
-				if v10 == i32(47) {
-					p20 := i32(52256)
+				if v11 == i32(47) {
+					p25 := i32(52682)
 					if v6 != 0 {
-						p20 = i32(42655)
+						p25 = i32(43080)
 					}
-					v6 = p20
+					v6 = p25
 					v9 = i32(1)
-					t21 := m._strspn(v8+i32(1), i32(42985))
+					t26 := m._strspn(v8+i32(1), i32(43413))
 					mem = m.memory
-					t22 := int32(mem[uint32(t21+v8+i32(1))])
-					if t22 == 0 {
-						goto l10
+					t27 := int32(mem[uint32(t26+v8+i32(1))])
+					if t27 == 0 {
+						goto l12
 					}
 					v10 = v7
-					v8 = i32(48470)
-					goto l9
+					v8 = i32(48932)
+					goto l11
 				}
 				v10 = v7
 			}
 		l5:
-			p19 := i32(52256)
+			p24 := i32(52682)
 			if v6 != 0 {
-				p19 = i32(42655)
+				p24 = i32(43080)
 			}
-			v6 = p19
-			v8 = i32(48470)
-			goto l9
+			v6 = p24
+			v8 = i32(48932)
+			goto l11
 		}
-	l7:
-		p23 := i32(52256)
+	l9:
+		p28 := i32(52682)
 		if v6 != 0 {
-			p23 = i32(42655)
+			p28 = i32(43080)
 		}
-		v6 = p23
+		v6 = p28
 	}
-l10:
+l12:
 	v9 = i32(1)
 	v10 = v7
-l9:
+l11:
 	store32(mem, uint32(v3+i32(20)), uint32(v8))
 	store32(mem, uint32(v3+i32(16)), uint32(v4))
 	store32(mem, uint64(uint32(v3))+12, uint32(v10))
 	store32(mem, uint64(uint32(v3))+8, uint32(v6))
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v5))
-	_ = m._snprintf(v0, v1, i32(17877), v3)
+	_ = m._snprintf(v0, v1, i32(18084), v3)
 	m.___stack_pointer = v3 + i32(32)
-	t25 := v9
-	var p26 int32
+	t30 := v9
+	var p31 int32
 	if v5 != i32(0) {
-		p26 = 1
+		p31 = 1
 	}
-	return t25 | p26
+	return t30 | p31
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
 	t0 := m._strcmp(v0, i32(9870))
@@ -71012,19 +71516,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(52254))
+			t8 := m._strspn(v3, i32(52680))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(52254))
+				t10 := m._strspn(v3, i32(52680))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(39543), i32(3))
+				t11 := m._strncmp(v11, i32(39901), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(39556))
+				t12 := m._strspn(v11+i32(3), i32(39914))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -71035,19 +71539,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(40467))
+							t14 := m._behind_name(v3, i32(40892))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(17401))
+							t15 := m._behind_name(v3, i32(17525))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(34821)
+						v3 = i32(35075)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -71060,10 +71564,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(48428))
+					t17 := m._strspn(v3, i32(48885))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(51873), i32(7))
+						t18 := m._strncmp(v11, i32(52299), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -71072,7 +71576,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(39556))
+							t23 := m._strspn(v11, i32(39914))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -71086,10 +71590,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(39556))
+						t22 := m._strspn(v11, i32(39914))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(42911), i32(2))
+							t25 := m._strncmp(v11+v12, i32(43339), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -71104,7 +71608,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t26 == 0 {
 						goto l3
 					}
-					v3 = i32(17505)
+					v3 = i32(0x44dd)
 				}
 			l7:
 				t27 := m._complain(v4, v3, i32(0))
@@ -71139,7 +71643,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(47428))
+	t0 := m._strstr(v0, i32(47860))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -71179,7 +71683,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(51468))
+			t7 := m._strspn(v3, i32(51889))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -71237,7 +71741,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(51974), v3)
+		t3 := m._snprintf(v5, i32(256), i32(52400), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -71272,13 +71776,13 @@ l29:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+8))
 			v6 = t2
-			t3 := m._strspn(v6, i32(39556))
+			t3 := m._strspn(v6, i32(39914))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(42911), i32(2))
+			t4 := m._strncmp(v6+v5, i32(43339), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -71447,10 +71951,10 @@ l29:
 												goto l20
 											}
 											mem[uint32(v9)] = byte(i32(0))
-											t47 := m._strstr(v7, i32(47428))
+											t47 := m._strstr(v7, i32(47860))
 											mem = m.memory
 											if t47 != 0 {
-												t52 := m._strstr(v7, i32(47428))
+												t52 := m._strstr(v7, i32(47860))
 												mem = m.memory
 												v5 = t52 + i32(3)
 												t53 := m._strrchr(v5, i32(64))
@@ -71463,7 +71967,7 @@ l29:
 												v5 = p54
 												{
 													{
-														t55 := m._strcspn(v5, i32(47277))
+														t55 := m._strcspn(v5, i32(47709))
 														mem = m.memory
 														t56 := int32(mem[uint32(v5+t55)])
 														v5 = t56
@@ -71487,7 +71991,7 @@ l29:
 												l25:
 													m._free(v7)
 													mem = m.memory
-													t57 := m._complain(v0, i32(36282), i32(0))
+													t57 := m._complain(v0, i32(36536), i32(0))
 													mem = m.memory
 													v5 = t57
 													goto l17
@@ -71499,13 +72003,13 @@ l29:
 											m._free(v7)
 											mem = m.memory
 											if v5 == 0 {
-												t51 := m._complain(v0, i32(40229), i32(0))
+												t51 := m._complain(v0, i32(40654), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l17
 											}
 											store32(mem, uint32(v2), uint32(v2+i32(16)))
-											t49 := m._complain(v0, i32(40183), v2)
+											t49 := m._complain(v0, i32(40608), v2)
 											mem = m.memory
 											v5 = t49
 											goto l17
@@ -71538,7 +72042,7 @@ l29:
 				t32 := int32(load32(mem, uint64(uint32(v9))+264))
 				v7 = t32
 				if v7 == 0 {
-					t62 := m._complain(v0, i32(51013), i32(0))
+					t62 := m._complain(v0, i32(51558), i32(0))
 					mem = m.memory
 					v5 = t62
 					goto l1
@@ -71554,7 +72058,7 @@ l29:
 						if uint32(v8) >= uint32(v7) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(40481), i32(0))
+						t36 := m._complain(v0, i32(40906), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -71641,7 +72145,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(132))))
 		store32(mem, uint64(uint32(v1))+4, uint32(t4))
-		t5 := m._complain(v1, i32(51013), i32(0))
+		t5 := m._complain(v1, i32(51558), i32(0))
 		v2 = t5
 	}
 l0:
@@ -71664,7 +72168,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(30993), v4+i32(64))
+			t1 := m._sscanf(v1, i32(31247), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -71722,13 +72226,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(18780), v4)
+		_ = m._snprintf(v2, v3, i32(19034), v4)
 		mem = m.memory
 		goto l4
 	l3:
 		t13 := int32(load32(mem, uint64(uint32(v0))+268))
 		v6 = t13
-		p14 := i32(52256)
+		p14 := i32(52682)
 		if v6 != 0 {
 			p14 = v6
 		}
@@ -71741,7 +72245,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(51974), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(52400), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
@@ -71757,13 +72261,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t21))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t23 := v4
-		p22 := i32(52256)
+		p22 := i32(52682)
 		if v8 != 0 {
-			p22 = i32(52049)
+			p22 = i32(52475)
 		}
 		store32(mem, uint64(uint32(t23))+20, uint32(p22))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(18100), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(18307), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -71894,7 +72398,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(42722), v1, i32(6))
+			t1 := m._memchr(i32(43147), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -71928,13 +72432,13 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strspn(v0, i32(39701))
+		t0 := m._strspn(v0, i32(40059))
 		v1 = t0
 		if v1 != 0 {
 			v0 = v0 + v1
-			t1 := m._strncmp(v0, i32(47428), i32(3))
+			t1 := m._strncmp(v0, i32(47860), i32(3))
 			if t1 != 0 {
-				t2 := m._strncmp(v0, i32(47281), i32(5))
+				t2 := m._strncmp(v0, i32(47713), i32(5))
 				var p3 int32
 				if t2 == 0 {
 					p3 = 1
@@ -71983,7 +72487,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(39688), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(40046), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -72021,19 +72525,19 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(39701))
+				t14 := m._strspn(v2, i32(40059))
 				mem = m.memory
 				v7 = t14
 				if v7 == 0 {
 					goto l3
 				}
 				v2 = v2 + v7
-				t15 := m._strncmp(v2, i32(47428), i32(3))
+				t15 := m._strncmp(v2, i32(47860), i32(3))
 				mem = m.memory
 				if t15 == 0 {
 					goto l2
 				}
-				t16 := m._strncmp(v2, i32(47281), i32(5))
+				t16 := m._strncmp(v2, i32(47713), i32(5))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
@@ -72075,7 +72579,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t22 := m._memchr(i32(42722), v8<<24>>24, i32(6))
+			t22 := m._memchr(i32(43147), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t22 != 0 {
 				goto l9
@@ -72094,7 +72598,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t24 := m._memchr(i32(42722), v7, i32(6))
+					t24 := m._memchr(i32(43147), v7, i32(6))
 					mem = m.memory
 					if t24 != 0 {
 						goto l12
@@ -72124,7 +72628,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t28 := m._memchr(i32(42722), v6, i32(6))
+				t28 := m._memchr(i32(43147), v6, i32(6))
 				mem = m.memory
 				if t28 != 0 {
 					goto l10
@@ -72383,11 +72887,11 @@ l33:
 		if v5 != 0 {
 			t80 := int32(load32(mem, uint32(v0)))
 			v2 = t80
-			t81 := m._strspn(v2, i32(42985))
+			t81 := m._strspn(v2, i32(43413))
 			mem = m.memory
 			v6 = t81
 			{
-				t82 := m._strspn(v2, i32(47432))
+				t82 := m._strspn(v2, i32(47864))
 				mem = m.memory
 				if uint32(t82) >= uint32(v5) {
 					goto l30
@@ -72459,7 +72963,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(42722), v4, i32(6))
+				t4 := m._memchr(i32(43147), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -72530,7 +73034,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(42996))
+		t3 := m._strspn(v1, i32(43424))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -72577,11 +73081,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(56380))))
+	t2 := int32(load32(mem, uint32(v6+i32(56988))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(56376))))
+			t3 := int32(load32(mem, uint32(v6+i32(56984))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -72595,12 +73099,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(29960), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30214), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(57936)
+						v1 = i32(58544)
 						v8 = i64(0)
 						goto l12
 					}
@@ -72612,79 +73116,79 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(57940)
+						v1 = i32(58548)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(33094), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(33348), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(57944)
+						v1 = i32(58552)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32504), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32758), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(57948)
+						v1 = i32(58556)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32458), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32712), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(57952)
+						v1 = i32(58560)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30709), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(30963), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(57956)
+						v1 = i32(58564)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47275), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(47707), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(57960)
+						v1 = i32(58568)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45320), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(45748), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(29895)
+						v1 = i32(30149)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(57964)
+					v1 = i32(58572)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(29895)
+					p18 := i32(30149)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -72709,9 +73213,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(35852)
+						p23 := i32(36106)
 						if v2 != 0 {
-							p23 = i32(29746)
+							p23 = i32(30000)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -72723,12 +73227,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(35852)
+							p25 = i32(36106)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(29746)
+					v1 = i32(30000)
 					goto l7
 				}
 			default:
@@ -72743,17 +73247,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(47018)
+				v1 = i32(47450)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(56404))))
+			t4 := int32(load32(mem, uint32(v1+i32(57012))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(56408)
+				v1 = v1 + i32(57016)
 				v8 = i64(0)
 			l6:
 				{
@@ -72761,7 +73265,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56420))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(57028))))
 						v1 = t8
 						goto l7
 					}
@@ -72822,7 +73326,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(52256)
+		p1 := i32(52682)
 		if v0&i32(-2) == i32(6) {
 			p1 = i32(16069)
 		}
@@ -72832,9 +73336,9 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(56388)
+		v8 = v7 + i32(56996)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(56380))))
+		t3 := int32(load32(mem, uint32(v7+i32(56988))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -72844,11 +73348,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(56400))))
+				t6 := int32(load32(mem, uint32(v9+i32(57008))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(56392))))
+					t8 := int32(load32(mem, uint32(v9+i32(57000))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -72863,7 +73367,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(17733), v4)
+				_ = m._snprintf(v2, v3, i32(17857), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -72871,11 +73375,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(56392))))
+				t12 := int32(load32(mem, uint32(v0+i32(57000))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(56396))))
+				t13 := int32(load32(mem, uint32(v0+i32(57004))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -72884,7 +73388,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(17972), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(18179), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -72912,11 +73416,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(56376))))
+		t0 := int32(load32(mem, uint32(v0+i32(56984))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(56380))))
+		t1 := int32(load32(mem, uint32(v0+i32(56988))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -72928,9 +73432,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(56376))))
+		t0 := int32(load32(mem, uint32(v3+i32(56984))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(56380))))
+			t2 := int32(load32(mem, uint32(v3+i32(56988))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -72951,12 +73455,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(56380))))
+		t1 := int32(load32(mem, uint32(v3+i32(56988))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56384))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56992))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -72969,9 +73473,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(56376))))
+		t0 := int32(load32(mem, uint32(v2+i32(56984))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(56380))))
+			t2 := int32(load32(mem, uint32(v2+i32(56988))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -72979,7 +73483,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(57808))))
+			t5 := int32(load32(mem, uint32(v2+i32(58416))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -72992,13 +73496,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(56380))))
+		t1 := int32(load32(mem, uint32(v2+i32(56988))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56384))))
-	t9 := m._memcmp(v1+v2, v2+i32(57808), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(56992))))
+	t9 := m._memcmp(v1+v2, v2+i32(58416), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -73010,9 +73514,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(56380))))
+	t1 := int32(load32(mem, uint32(v0+i32(56988))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(56384))))
+	t2 := int32(load32(mem, uint32(v0+i32(56992))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -73028,7 +73532,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(52049), i32(2))
+		t4 := m._strncmp(v1, i32(52475), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -73040,7 +73544,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(56368)
+	v2 = i32(56976)
 	v3 = i32(0)
 l1:
 	{
@@ -73056,7 +73560,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(52049), i32(2))
+			t5 := m._strncmp(v4, i32(52475), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -73111,7 +73615,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(39800), v4)
+				t3 := m._sprintf(v0, i32(40158), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -73164,13 +73668,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(57984), v6, i32(17))
+		t2 := m._memchr(i32(58592), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(57984) < i32(0) {
+		if v7-i32(58592) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -73178,23 +73682,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(57984), v7, i32(17))
+		t4 := m._memchr(i32(58592), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(57984)
+		v7 = v7 - i32(58592)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(57984), v6, i32(17))
+		t5 := m._memchr(i32(58592), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(57984)) << 4
+			p7 = (v4 - i32(58592)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -73224,7 +73728,7 @@ func (m *Module) _redlock_strerror(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58116))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58724))))
 		v1 = t0
 	}
 l0:
@@ -73232,13 +73736,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(30041)
+	v1 = i32(30295)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58048))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58656))))
 		v1 = t0
 	}
 l0:
@@ -73246,12 +73750,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(30041)
+	v1 = i32(30295)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58016))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(58624))))
 		v1 = t0
 	}
 l0:
@@ -73286,12 +73790,12 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(58116))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(58724))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(18780), v2)
+	t2 := m._rlk_error(v0, v1, i32(19034), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -73304,7 +73808,7 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(61844)
+	return i32(62452)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
@@ -73315,7 +73819,7 @@ func (m *Module) XstatusText(v0 int32) int32 {
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61840))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62448))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -73324,24 +73828,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(63920)))+129])
+	t1 := int32(mem[uint64(uint32(i32(64528)))+129])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(138)
 	}
-	store32(mem, uint64(uint32(i32(63920)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(63920)))+130])
+	store32(mem, uint64(uint32(i32(64528)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(64528)))+130])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(139)
 	}
-	store32(mem, uint64(uint32(i32(63920)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(63920)))+128])
+	store32(mem, uint64(uint32(i32(64528)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(64528)))+128])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(140)
 	}
-	store32(mem, uint64(uint32(i32(63920)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(64528)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -73350,16 +73854,16 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(63920)))+131])
-			t9 := m._rlk_client_new(i32(62868), t7, i32(0), i32(0), i32(63920), t8, i32(61840))
+			t8 := int32(mem[uint64(uint32(i32(64528)))+131])
+			t9 := m._rlk_client_new(i32(63476), t7, i32(0), i32(0), i32(64528), t8, i32(62448))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			store32(mem, uint32(t10+i32(55568)), uint32(i32(141)))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			store32(mem, uint32(t10+i32(55600)), uint32(i32(141)))
 			goto l1
 		}
 	l0:
@@ -73389,20 +73893,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(63920)))+131])
-			t15 := m._rlk_client_new(i32(62868), t13, v2, v3+i32(1), i32(63920), t14, i32(61840))
+			t14 := int32(mem[uint64(uint32(i32(64528)))+131])
+			t15 := m._rlk_client_new(i32(63476), t13, v2, v3+i32(1), i32(64528), t14, i32(62448))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			store32(mem, uint32(t16+i32(55568)), uint32(i32(141)))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			store32(mem, uint32(t16+i32(55600)), uint32(i32(141)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(61840))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(62448))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -73417,15 +73921,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(63920)))+131])
-			t23 := m._rlk_client_new(i32(62868), t21, v0, v1, i32(63920), t22, i32(61840))
+			t22 := int32(mem[uint64(uint32(i32(64528)))+131])
+			t23 := m._rlk_client_new(i32(63476), t21, v0, v1, i32(64528), t22, i32(62448))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			store32(mem, uint32(t24+i32(55568)), uint32(i32(141)))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			store32(mem, uint32(t24+i32(55600)), uint32(i32(141)))
 		}
 	l4:
 		t25 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -73475,10 +73979,10 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	t0 := m._redlock_strerror(i32(0))
-	t1 := m._strcmp(i32(61844), t0)
+	t1 := m._strcmp(i32(62452), t0)
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(61844)
+		p2 = i32(62452)
 	}
 	return p2
 }
@@ -73487,7 +73991,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -73504,19 +74008,19 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_leave_kept()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 	_ = m._redlock_client_close(t0, i32(142), i32(0))
 }
-func (m *Module) fn794(v0, v1, v2, v3 int32) {
+func (m *Module) fn797(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 	t1 := m._redlock_client_drain(t0, i32(143), v0)
-	t2 := m._rlk_error_of_status(i32(61840), t1)
+	t2 := m._rlk_error_of_status(i32(62448), t1)
 	return t2
 }
-func (m *Module) fn796(v0, v1, v2, v3 int32) {
+func (m *Module) fn799(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -73532,8 +74036,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(144), v2, i32(61840))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(144), v2, i32(62448))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -73564,25 +74068,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(144), v2, i32(61840))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(144), v2, i32(62448))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(61840))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(62448))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(144), v2, i32(61840))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(144), v2, i32(62448))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -73607,7 +74111,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -73621,7 +74125,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -73629,7 +74133,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -73643,7 +74147,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 			t2 := m._redlock_peek(t1, v0, v1, i32(145), v2)
 			mem = m.memory
 			v0 = t2
@@ -73652,12 +74156,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(61840), i32(-1), i32(11083), v3)
+			t3 := m._rlk_error(i32(62448), i32(-1), i32(11083), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(61840), v0)
+		t4 := m._rlk_error_of_status(i32(62448), v0)
 		v1 = t4
 	}
 l1:
@@ -73681,7 +74185,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3 int32) {
 		v7 = i32(0)
 		goto l1
 	l0:
-		t2 := m._strcmp(v2+i32(16), i32(38316))
+		t2 := m._strcmp(v2+i32(16), i32(38631))
 		v6 = t2
 		_ = m._rlk_error_of_status(v4+i32(8), v1)
 		var p4 int32
@@ -73704,7 +74208,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+62868))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+63476))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -73775,7 +74279,7 @@ func (m *Module) Xending(v0 int32) int32 {
 			}
 		}
 	l2:
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 		_ = m._rlk_cluster_deliver(t5 + i32(272))
 		mem = m.memory
 		t7 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -73878,17 +74382,17 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 		v7 = t15
 		{
 			{
 				if v1 != i32(3) {
 					goto l6
 				}
-				t16 := int32(mem[uint32(v7+i32(61508))])
-				p17 := i32(30129)
+				t16 := int32(mem[uint32(v7+i32(61548))])
+				p17 := i32(30383)
 				if t16 != 0 {
-					p17 = i32(31398)
+					p17 = i32(31652)
 				}
 				v7 = p17
 				goto l7
@@ -73900,7 +74404,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 		}
 	l7:
 		store32(mem, uint32(v4), uint32(v7))
-		_ = m._rlk_error(v4+i32(8), v2, i32(18780), v4)
+		_ = m._rlk_error(v4+i32(8), v2, i32(19034), v4)
 		m._rlk_explain_nodes(v4+i32(8), v3)
 		m._host_notify(v0, v1, v2, v4+i32(8)|i32(4))
 		goto l8
@@ -73917,7 +74421,7 @@ func (m *Module) _rlk_leases_leave_kept() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+63480))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -73949,11 +74453,11 @@ func (m *Module) _rlk_leases_leave_kept() {
 				store32(mem, uint64(uint32(v1))+56, uint32(i32(-10)))
 				t6 := int32(load32(mem, uint64(uint32(v1))+8))
 				v3 = t6
-				t7 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+				t7 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 				t8 := m._rlk_drain_strerror(t7, i32(-10))
 				mem = m.memory
 				store32(mem, uint32(v0), uint32(t8))
-				_ = m._rlk_error(v0+i32(8), i32(-10), i32(18780), v0)
+				_ = m._rlk_error(v0+i32(8), i32(-10), i32(19034), v0)
 				mem = m.memory
 				m._rlk_explain_nodes(v0+i32(8), i32(0))
 				mem = m.memory
@@ -73984,7 +74488,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(61840), i32(-2))
+					_ = m._rlk_error_of_status(i32(62448), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -74046,11 +74550,11 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+56, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+8, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(63920)+i32(208))))
+		t11 := int64(load64(mem, uint32(i32(64528)+i32(208))))
 		store64(mem, uint64(uint32(v5))+16, uint64(t11))
 		{
 			{
-				t12 := int32(load32(mem, uint32(i32(63920)+i32(216))))
+				t12 := int32(load32(mem, uint32(i32(64528)+i32(216))))
 				if t12 == 0 {
 					goto l6
 				}
@@ -74059,30 +74563,30 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						if v3 != i32(1) {
 							goto l7
 						}
-						t13 := int32(load32(mem, uint32(i32(63920)+i32(164))))
+						t13 := int32(load32(mem, uint32(i32(64528)+i32(164))))
 						if t13 != 0 {
 							goto l7
 						}
-						t14 := int32(mem[uint32(i32(63920)+i32(184))])
+						t14 := int32(mem[uint32(i32(64528)+i32(184))])
 						if t14&i32(255) != 0 {
 							goto l7
 						}
-						t15 := int32(mem[uint32(i32(63920)+i32(197))])
+						t15 := int32(mem[uint32(i32(64528)+i32(197))])
 						if t15&i32(255) == 0 {
 							m._redlock_semaphore_options_init_sized(v4+i32(136), i32(56))
 							mem = m.memory
 							store32(mem, uint64(uint32(v4))+168, uint32(i32(146)))
 							store32(mem, uint64(uint32(v4))+164, uint32(i32(147)))
-							store32(mem, uint64(uint32(v4))+180, uint32(i32(61840)))
-							t17 := int64(load64(mem, uint32(i32(63920)+i32(140))))
+							store32(mem, uint64(uint32(v4))+180, uint32(i32(62448)))
+							t17 := int64(load64(mem, uint32(i32(64528)+i32(140))))
 							store64(mem, uint64(uint32(v4))+140, uint64(t17))
-							t18 := int64(load64(mem, uint32(i32(63920)+i32(152))))
+							t18 := int64(load64(mem, uint32(i32(64528)+i32(152))))
 							store64(mem, uint64(uint32(v4))+152, uint64(t18))
-							t19 := int32(load16(mem, uint32(i32(63920)+i32(160))))
+							t19 := int32(load16(mem, uint32(i32(64528)+i32(160))))
 							store16(mem, uint64(uint32(v4))+160, uint16(t19))
-							t20 := int64(load64(mem, uint32(i32(63920)+i32(200))))
+							t20 := int64(load64(mem, uint32(i32(64528)+i32(200))))
 							store64(mem, uint64(uint32(v4))+184, uint64(t20))
-							t21 := int32(mem[uint32(i32(63920)+i32(220))])
+							t21 := int32(mem[uint32(i32(64528)+i32(220))])
 							t23 := v4
 							p22 := i32(0)
 							if t21 != 0 {
@@ -74090,10 +74594,10 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 							}
 							store32(mem, uint64(uint32(t23))+176, uint32(p22))
 							store32(mem, uint64(uint32(v4))+172, uint32(v5))
-							t24 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+							t24 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 							t25 := int32(load32(mem, uint32(v4)))
 							t26 := int32(load32(mem, uint64(uint32(v4))+4))
-							t27 := int32(load32(mem, uint32(i32(63920)+i32(216))))
+							t27 := int32(load32(mem, uint32(i32(64528)+i32(216))))
 							t28 := m._redlock_semaphore_new(v5+i32(4), t24, t25, t26, t27, v4+i32(136))
 							mem = m.memory
 							v6 = t28
@@ -74101,7 +74605,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 						}
 					}
 				l7:
-					t16 := m._rlk_error(i32(61840), i32(-1), i32(37864), i32(0))
+					t16 := m._rlk_error(i32(62448), i32(-1), i32(38118), i32(0))
 					mem = m.memory
 					v6 = t16
 					goto l9
@@ -74109,33 +74613,33 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 			}
 		l6:
 			{
-				t29 := int32(mem[uint32(i32(63920)+i32(184))])
+				t29 := int32(mem[uint32(i32(64528)+i32(184))])
 				if t29 == 0 {
 					goto l10
 				}
-				t30 := int32(load32(mem, uint32(i32(63920)+i32(164))))
+				t30 := int32(load32(mem, uint32(i32(64528)+i32(164))))
 				if t30 == 0 {
 					goto l10
 				}
-				t31 := m._rlk_error(i32(61840), i32(-1), i32(48794), i32(0))
+				t31 := m._rlk_error(i32(62448), i32(-1), i32(49339), i32(0))
 				mem = m.memory
 				v6 = t31
 				goto l9
 			}
 		l10:
-			store32(mem, uint32(i32(63920)+i32(176)), uint32(i32(149)))
-			store32(mem, uint32(i32(63920)+i32(172)), uint32(i32(150)))
-			store32(mem, uint32(i32(63920)+i32(192)), uint32(i32(61840)))
-			store32(mem, uint32(i32(63920)+i32(180)), uint32(v5))
-			t32 := int32(mem[uint32(i32(63920)+i32(220))])
-			t34 := i32(63920) + i32(188)
+			store32(mem, uint32(i32(64528)+i32(176)), uint32(i32(149)))
+			store32(mem, uint32(i32(64528)+i32(172)), uint32(i32(150)))
+			store32(mem, uint32(i32(64528)+i32(192)), uint32(i32(62448)))
+			store32(mem, uint32(i32(64528)+i32(180)), uint32(v5))
+			t32 := int32(mem[uint32(i32(64528)+i32(220))])
+			t34 := i32(64528) + i32(188)
 			p33 := i32(0)
 			if t32 != 0 {
 				p33 = i32(151)
 			}
 			store32(mem, uint32(t34), uint32(p33))
-			t35 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(63920)+i32(136))
+			t35 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+			t36 := m._redlock_lock_new_all(v5, t35, v4, v3, i32(64528)+i32(136))
 			mem = m.memory
 			v6 = t36
 		}
@@ -74153,7 +74657,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(48)), uint32(v0))
 		t37 := int64(load64(mem, uint32(v5)))
 		store64(mem, uint32(v5+i32(40)), uint64(t37))
-		t38 := int32(mem[uint32(i32(63920)+i32(220))])
+		t38 := int32(mem[uint32(i32(64528)+i32(220))])
 		mem[uint64(uint32(v5))+30] = byte(t38)
 	}
 l4:
@@ -74248,7 +74752,7 @@ func (m *Module) _on_waiting_permit(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(5), v1, v2)
 	}
 }
-func (m *Module) fn813(v0, v1, v2, v3 int32) {
+func (m *Module) fn816(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -74270,7 +74774,7 @@ func (m *Module) fn813(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t2, i32(4), v1, v2)
 	}
 }
-func (m *Module) fn814(v0, v1, v2, v3 int32) {
+func (m *Module) fn817(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	{
@@ -74315,7 +74819,7 @@ func (m *Module) fn814(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn815(v0, v1, v2, v3 int32) {
+func (m *Module) fn818(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -74372,7 +74876,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l2:
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 				_ = m._rlk_cluster_deliver(t6 + i32(272))
 				mem = m.memory
 				t8 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -74433,11 +74937,11 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				goto l12
 			}
 		l3:
-			t21 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t21 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 			t22 := m._rlk_drain_strerror(t21, v3)
 			mem = m.memory
 			store32(mem, uint32(v2), uint32(t22))
-			t23 := m._rlk_error(i32(61840), v3, i32(18780), v2)
+			t23 := m._rlk_error(i32(62448), v3, i32(19034), v2)
 			mem = m.memory
 			v3 = t23
 			goto l13
@@ -74465,7 +74969,7 @@ l13:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn817(v0, v1, v2, v3 int32) {
+func (m *Module) fn820(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
 	store32(mem, uint64(uint32(v3))+24, uint32(t0+i32(-1)))
@@ -74501,7 +75005,7 @@ func (m *Module) fn817(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn818(v0, v1, v2, v3 int32) {
+func (m *Module) fn821(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -74531,8 +75035,8 @@ func (m *Module) fn818(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(62872)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(63480)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+63480))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -74541,14 +75045,14 @@ func (m *Module) fn818(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+62872, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+63480, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn819(v0, v1, v2, v3 int32) {
+func (m *Module) fn822(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+24))
@@ -74640,8 +75144,8 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+28] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+64, uint32(i32(62872)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+62872))
+			store32(mem, uint64(uint32(v3))+64, uint32(i32(63480)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+63480))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+60, uint32(v4))
@@ -74650,7 +75154,7 @@ func (m *Module) _on_extended_permit(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+64, uint32(v3+i32(60)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+62872, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+63480, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+8))
@@ -74793,7 +75297,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			if t2 != 0 {
 				goto l2
 			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 			_ = m._rlk_cluster_deliver(t3 + i32(272))
 			mem = m.memory
 			t5 := int32(load32(mem, uint64(uint32(v0))+56))
@@ -74808,7 +75312,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 		v1 = t7
 	}
 l1:
-	t8 := m._rlk_error_of_status(i32(61840), v1)
+	t8 := m._rlk_error_of_status(i32(62448), v1)
 	return t8
 }
 func (m *Module) Xdrop(v0 int32) {
@@ -74988,7 +75492,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	}
 }
 func _rlk_loop() int32 {
-	return i32(62876)
+	return i32(63484)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -75058,7 +75562,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(62896)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(63504)), uint32(v1))
 l0:
 	return v3
 }
@@ -75117,7 +75621,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(63920)
+		v4 = v3 + i32(64528)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -75126,7 +75630,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(63924)
+		v4 = v3 + i32(64532)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -75135,7 +75639,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(63928)
+		v4 = v3 + i32(64536)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -75144,7 +75648,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(63932)
+		v4 = v3 + i32(64540)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -75173,7 +75677,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(62896))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(63504))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -75203,7 +75707,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62876))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+63484))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -75214,14 +75718,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+63500))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+62892, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+63500, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -75241,7 +75745,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+63500))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -75250,9 +75754,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62888))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+63496))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+63492))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -75271,7 +75775,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+63492))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -75293,7 +75797,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62880))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+63488))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -75304,7 +75808,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+62876))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+63484))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -75315,14 +75819,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+63500))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+62892, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+63500, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -75342,7 +75846,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+62892))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+63500))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -75351,9 +75855,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+62888))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+63496))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+62884))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+63492))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -75369,6 +75873,8 @@ l3:
 func _rlk_hiredis_version_matches(v0, v1, v2 int32) int32 {
 	return i32(1)
 }
+func _rlk_socket_prepare() {
+}
 func (m *Module) _rlk_socket_tune(v0, v1 int32) {
 	m._host_begin(v0, v1+i32(1396))
 }
@@ -75378,7 +75884,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		store32(m.memory, uint32(m.___tls_base+i32(64648)), uint32(i32(29)))
+		store32(m.memory, uint32(m.___tls_base+i32(65256)), uint32(i32(29)))
 		v2 = i32(-1)
 	}
 l0:
@@ -75446,13 +75952,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+30613))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+30867))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+30621))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+30875))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+30629))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+30883))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+0x77aa))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+30888))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -75554,12 +76060,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(52256)
+	v1 = i32(52682)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(58192))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(58800))))
 		v1 = t0
 	}
 l0:
@@ -75573,29 +76079,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(63920)), uint32(i32(224)))
-	m._redlock_options_init_sized(i32(63920), i32(128))
-	m._redlock_lock_options_init_sized(i32(64056), i32(72))
-	store64(m.memory, uint64(uint32(i32(0)))+64128, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(64528)), uint32(i32(224)))
+	m._redlock_options_init_sized(i32(64528), i32(128))
+	m._redlock_lock_options_init_sized(i32(64664), i32(72))
+	store64(m.memory, uint64(uint32(i32(0)))+64736, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(34888)
+	v1 = i32(35142)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(58196))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(58804))))
 		switch t0 {
 		case 1:
-			return i32(47038)
+			return i32(47470)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(33086)
+			return i32(33340)
 		case 5:
-			return i32(30309)
+			return i32(30563)
 		default:
-			v1 = i32(32334)
+			v1 = i32(32588)
 			fallthrough
 		case 0:
 			return v1
@@ -75611,7 +76117,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(63920), v1, i32(0), i32(158))
+			t0 := m._rlk_option_parse(v0, i32(64528), v1, i32(0), i32(158))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -75621,23 +76127,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(34888)
+		v3 = i32(35142)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(58196))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(58804))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(47038)
+				return i32(47470)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(33086)
+				return i32(33340)
 			case 5:
-				return i32(30309)
+				return i32(30563)
 			default:
-				return i32(32334)
+				return i32(32588)
 			}
 		}
 	l2:
@@ -75645,10 +76151,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+64088, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+64696, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(29386)
+			v3 = i32(29640)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -75656,8 +76162,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(58200))))
-		store32(mem, uint32(t4+i32(63920)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(58808))))
+		store32(mem, uint32(t4+i32(64528)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -75697,23 +76203,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(34888)
+		v6 = i32(35142)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(58196))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(58804))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(47038)
+				return i32(47470)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(33086)
+				return i32(33340)
 			case 5:
-				return i32(30309)
+				return i32(30563)
 			default:
-				return i32(32334)
+				return i32(32588)
 			}
 		}
 	l0:
@@ -75722,7 +76228,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(58200))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(58808))))
 			v7 = t8
 			switch v7 + i32(-200) {
 			case 0, 8:
@@ -75746,33 +76252,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(29729)
+		v6 = i32(29983)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(34888)
+		v6 = i32(35142)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(58196))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(58804))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(47038)
+				return i32(47470)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(33086)
+				return i32(33340)
 			case 5:
-				return i32(30309)
+				return i32(30563)
 			default:
-				return i32(32334)
+				return i32(32588)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(58200))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(58204))))
-		memory_copy(mem, uint32(t11+i32(63920)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(58808))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(58812))))
+		memory_copy(mem, uint32(t11+i32(64528)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -75780,25 +76286,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(34888)
+	v2 = i32(35142)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(58196))))
+		t0 := int32(load32(mem, uint32(v3+i32(58804))))
 		switch t0 {
 		case 1:
-			return i32(47038)
+			return i32(47470)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(30309)
+			return i32(30563)
 		default:
-			return i32(32334)
+			return i32(32588)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(58200))))
-			t3 := t2 + i32(63920)
+			t2 := int32(load32(mem, uint32(v3+i32(58808))))
+			t3 := t2 + i32(64528)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -75812,24 +76318,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(34888)
+	v1 = i32(35142)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(58196))))
+		t0 := int32(load32(mem, uint32(v2+i32(58804))))
 		switch t0 {
 		case 1:
-			return i32(47038)
+			return i32(47470)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(56368)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(56976)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(33086)
+			return i32(33340)
 		default:
-			return i32(32334)
+			return i32(32588)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(58200))))
-			mem[uint32(t2+i32(63920))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(58808))))
+			mem[uint32(t2+i32(64528))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -75928,7 +76434,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(159))
 }
-func (m *Module) fn878(v0 int32) {
+func (m *Module) fn882(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -76014,7 +76520,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(18780), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(19034), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -76060,7 +76566,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(58836) {
+			if v0 != i32(59444) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -76123,7 +76629,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(58832)))
+	store32(m.memory, uint32(v0), uint32(i32(59440)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -76155,7 +76661,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(48964), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(49509), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -76171,8 +76677,9 @@ func (m *Module) _rlk_tls_open(v0, v1, v2, v3 int32) int32 {
 	}
 	return p4
 }
-func _rlk_tls_renew(v0, v1, v2 int32) int32 {
-	return i32(0)
+func (m *Module) _rlk_tls_renew(v0, v1, v2 int32) int32 {
+	t0 := m._host_tls_renew(v1, v2)
+	return t0
 }
 func _rlk_tls_close(v0 int32) {
 }
@@ -76226,7 +76733,7 @@ func (m *Module) _rlk_tls_explain(v0, v1, v2, v3 int32) int32 {
 		mem = m.memory
 		v0 = t3
 		store32(mem, uint32(v4), uint32(v5))
-		m._rlk_node_error_set(v3, v0, i32(18757), v4)
+		m._rlk_node_error_set(v3, v0, i32(19011), v4)
 		v5 = i32(1)
 	}
 l0:
@@ -76252,27 +76759,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+64752))
 	store32(mem, uint64(uint32(v0))+20, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64756))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(368), i32(61680), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(368), i32(62288), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64756))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(64148)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(64756)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+64756))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -76280,7 +76787,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+64148, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+64756, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -76304,32 +76811,32 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64756))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
-		m._rlk_timer_stop(t5+i32(368), i32(61680))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
+		m._rlk_timer_stop(t5+i32(368), i32(62288))
 	}
 }
-func (m *Module) fn910(v0 int32, v1 int64) {
+func (m *Module) fn914(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
-	store32(mem, uint64(uint32(i32(0)))+64144, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+62868))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+64752))
+	store32(mem, uint64(uint32(i32(0)))+64752, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+63476))
 	m._rlk_timer_set(t2+i32(368), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64148))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64756))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+64752))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -76361,7 +76868,7 @@ func (m *Module) fn910(v0 int32, v1 int64) {
 					t10 := m._rlk_wait_why(v6, v2+i32(8))
 					mem = m.memory
 					v7 = t10
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64752))
 					v3 = t11
 					if v7 == i32(-1) {
 						goto l1
@@ -76425,7 +76932,7 @@ func (m *Module) fn910(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+64144))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+64752))
 			t18 := int32(load32(mem, uint64(uint32(v5))+20))
 			v0 = t17 - t18
 			if uint32(v0) < uint32(i32(2)) {
@@ -76521,74 +77028,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(326880)
+		v2 = t2 - i32(327488)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+65232))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+64636, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+64628, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+65244, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+65236, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+64624, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+64644, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+64596, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+65232, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+65252, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+65204, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+64604, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+64600, uint32(i32(326880)))
-		store32(mem, uint64(uint32(i32(0)))+64168, uint32(i32(326880)))
-		store32(mem, uint64(uint32(i32(0)))+64188, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+64184, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+65212, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+65208, uint32(i32(327488)))
+		store32(mem, uint64(uint32(i32(0)))+64776, uint32(i32(327488)))
+		store32(mem, uint64(uint32(i32(0)))+64796, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+64792, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(64212)
-			v4 = v3 + i32(64200)
+			t4 := v3 + i32(64820)
+			v4 = v3 + i32(64808)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(64192)
+			v5 = v3 + i32(64800)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(64204)), uint32(v5))
-			t6 := v3 + i32(64220)
-			v5 = v3 + i32(64208)
+			store32(mem, uint32(v3+i32(64812)), uint32(v5))
+			t6 := v3 + i32(64828)
+			v5 = v3 + i32(64816)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(64228)
-			v4 = v3 + i32(64216)
+			t7 := v3 + i32(64836)
+			v4 = v3 + i32(64824)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(64224)), uint32(v4))
+			store32(mem, uint32(v3+i32(64832)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(326880)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(326880)) & i32(15)
+		if (i32(327488)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(327488)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(326880) + v3
+		v4 = i32(327488) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
-		store32(mem, uint64(uint32(i32(0)))+64180, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
-		store32(mem, uint64(uint32(i32(326880)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+65248))
+		store32(mem, uint64(uint32(i32(0)))+64788, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+64772, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+64784, uint32(v4))
+		store32(mem, uint64(uint32(i32(327488)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -76601,7 +77108,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -76631,7 +77138,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(64456))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(65064))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -76715,7 +77222,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(64456))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(65064))))
 						v3 = t77
 					}
 				l29:
@@ -76760,7 +77267,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -76805,7 +77312,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -76819,7 +77326,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -76830,7 +77337,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -76838,7 +77345,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -76857,7 +77364,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(64456))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(65064))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -76914,7 +77421,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -76972,17 +77479,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(64200))))
+								t26 := int32(load32(mem, uint32(v0+i32(64808))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(64192)
+								v0 = v0 + i32(64800)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+64760, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -77003,8 +77510,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(64192)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+								v2 = v8<<3 + i32(64800)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 								v4 = t31
 								{
 									{
@@ -77013,7 +77520,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+64760, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -77028,25 +77535,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+64160, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+64780, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+64768, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(64200))))
+					t14 := int32(load32(mem, uint32(v0+i32(64808))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(64192)
+						v0 = v0 + i32(64800)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+64152, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+64760, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -77063,27 +77570,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+65232))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+65240))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+64636, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+64628, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+64624, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+64644, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+64596, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+65244, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+65236, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+65232, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+65252, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+65204, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -77096,13 +77603,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+64592))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+65200))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+65192))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -77114,23 +77621,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+64596])
+									t106 := int32(mem[uint64(uint32(i32(0)))+65204])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(64600)
+												v3 = i32(65208)
 											l51:
 												{
 													{
@@ -77161,7 +77668,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+64628))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+65236))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -77177,12 +77684,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+64592))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+65200))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+65192))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -77224,7 +77731,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+65240))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -77250,23 +77757,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+64164, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+64772, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64784, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -77275,8 +77782,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+64160, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+64768, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64780, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -77285,8 +77792,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+64780, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+64768, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -77297,8 +77804,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+64596))
-				store32(mem, uint64(uint32(i32(0)))+64596, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+65204))
+				store32(mem, uint64(uint32(i32(0)))+65204, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -77325,24 +77832,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+64584))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+65192))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+64584, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+65192, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+64588))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+65196))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+64588, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+65196, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -77352,33 +77859,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+64168, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64776, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+64604, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+64600, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+64184, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+64624))
-					store32(mem, uint64(uint32(i32(0)))+64188, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+64612, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+65212, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+65208, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64792, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+65232))
+					store32(mem, uint64(uint32(i32(0)))+64796, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+65220, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(64212)
-						v4 = v3 + i32(64200)
+						t136 := v3 + i32(64820)
+						v4 = v3 + i32(64808)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(64192)
+						v5 = v3 + i32(64800)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(64204)), uint32(v5))
-						t138 := v3 + i32(64220)
-						v5 = v3 + i32(64208)
+						store32(mem, uint32(v3+i32(64812)), uint32(v5))
+						t138 := v3 + i32(64828)
+						v5 = v3 + i32(64816)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(64228)
-						v4 = v3 + i32(64216)
+						t139 := v3 + i32(64836)
+						v4 = v3 + i32(64824)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(64224)), uint32(v4))
+						store32(mem, uint32(v3+i32(64832)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -77395,14 +77902,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
-					store32(mem, uint64(uint32(i32(0)))+64180, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+64176, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+65248))
+					store32(mem, uint64(uint32(i32(0)))+64788, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+64772, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+64784, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(64600)
+				v3 = i32(65208)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -77429,16 +77936,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
-						store32(mem, uint64(uint32(i32(0)))+64180, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+64164, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+64176, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+65248))
+						store32(mem, uint64(uint32(i32(0)))+64788, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+64772, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+64784, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -77452,18 +77959,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+64168, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+64776, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(64600)
+			v3 = i32(65208)
 			{
 				{
 				l73:
@@ -77503,7 +78010,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -77521,7 +78028,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(64192)
+												v0 = v8<<3 + i32(64800)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -77540,8 +78047,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-													store32(mem, uint64(uint32(i32(0)))+64152, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+													store32(mem, uint64(uint32(i32(0)))+64760, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -77609,7 +78116,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(64456)
+													v3 = v4<<2 + i32(65064)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -77618,8 +78125,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-													store32(mem, uint64(uint32(i32(0)))+64156, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+													store32(mem, uint64(uint32(i32(0)))+64764, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -77684,9 +78191,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(64456)
+										v4 = v3<<2 + i32(65064)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -77722,7 +78229,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+64156, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+64764, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -77730,17 +78237,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(64192)
+									v3 = v4<<3 + i32(64800)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+64152, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+64760, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -77755,25 +78262,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+64172, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+								store32(mem, uint64(uint32(i32(0)))+64780, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+64160, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+64768, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+64176, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+							store32(mem, uint64(uint32(i32(0)))+64784, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+64772, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(64600)
+				v3 = i32(65208)
 			l78:
 				{
 					{
@@ -77810,18 +78317,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+64640))
-							store32(mem, uint64(uint32(i32(0)))+64180, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+64176, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+64608))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+65248))
+							store32(mem, uint64(uint32(i32(0)))+64788, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+64772, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+64784, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+65216))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+64600))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+65208))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+64608, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+64604, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+64600, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+64612, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+65216, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+65212, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+65208, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+65220, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -77862,9 +78369,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(64456)
+								v5 = v3<<2 + i32(65064)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -77900,7 +78407,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+64156, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+64764, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -77908,17 +78415,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(64192)
+							v3 = v5<<3 + i32(64800)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+64152, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+64760, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -77961,26 +78468,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+64164, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+64176, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+64772, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+64784, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -77992,7 +78499,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(64456)
+				v3 = v5<<2 + i32(65064)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -78002,7 +78509,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+64764, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -78060,17 +78567,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(64192)
+		v3 = v4<<3 + i32(64800)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+64760, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -78105,7 +78612,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(64456)
+		v5 = v3<<2 + i32(65064)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -78113,7 +78620,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+64156, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+64764, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -78171,7 +78678,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(64456)
+				v3 = v5<<2 + i32(65064)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -78180,7 +78687,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+64764, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -78238,15 +78745,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(64192)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+		v2 = v8<<3 + i32(64800)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+64152, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+64760, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -78260,8 +78767,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+64172, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+64160, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+64780, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+64768, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -78295,7 +78802,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -78303,7 +78810,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -78311,7 +78818,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64768, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -78381,7 +78888,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(64456)
+								v2 = v4<<2 + i32(65064)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -78390,8 +78897,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+								store32(mem, uint64(uint32(i32(0)))+64764, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -78431,7 +78938,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(64192)
+					v6 = v5<<3 + i32(64800)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -78450,8 +78957,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-						store32(mem, uint64(uint32(i32(0)))+64152, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+						store32(mem, uint64(uint32(i32(0)))+64760, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -78470,9 +78977,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -78484,7 +78991,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(64192)
+							v6 = v5<<3 + i32(64800)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -78503,8 +79010,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-								store32(mem, uint64(uint32(i32(0)))+64152, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+								store32(mem, uint64(uint32(i32(0)))+64760, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -78517,7 +79024,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -78572,7 +79079,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(64456)
+								v2 = v4<<2 + i32(65064)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -78581,8 +79088,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+								store32(mem, uint64(uint32(i32(0)))+64764, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -78620,32 +79127,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+64768, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+64172, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+				store32(mem, uint64(uint32(i32(0)))+64780, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+64160, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+64768, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+64176, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+			store32(mem, uint64(uint32(i32(0)))+64784, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+64164, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+64772, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64768, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+64780, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -78657,17 +79164,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(64192)
+		v0 = v2<<3 + i32(64800)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+64760, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -78702,10 +79209,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(64456)
+		v4 = v2<<2 + i32(65064)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -78713,7 +79220,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+64156, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+64764, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -78759,13 +79266,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+64184))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+64792))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+64184, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+64792, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -78827,9 +79334,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -78850,7 +79357,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(64192)
+													v8 = v11<<3 + i32(64800)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -78869,8 +79376,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-														store32(mem, uint64(uint32(i32(0)))+64152, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+														store32(mem, uint64(uint32(i32(0)))+64760, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -78883,7 +79390,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -78938,7 +79445,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(64456)
+														v1 = v5<<2 + i32(65064)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -78947,8 +79454,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-														store32(mem, uint64(uint32(i32(0)))+64156, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+														store32(mem, uint64(uint32(i32(0)))+64764, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -79003,7 +79510,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -79032,20 +79539,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+64172, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+64780, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+64768, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+64176, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+64784, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+64164, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+64772, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -79069,7 +79576,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+64632))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+65240))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -79107,7 +79614,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -79132,7 +79639,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -79141,7 +79648,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+64768, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -79156,7 +79663,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -79211,7 +79718,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(64456)
+								v3 = v4<<2 + i32(65064)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -79220,8 +79727,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-								store32(mem, uint64(uint32(i32(0)))+64156, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+								store32(mem, uint64(uint32(i32(0)))+64764, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -79261,7 +79768,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(64192)
+					v6 = v5<<3 + i32(64800)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -79272,8 +79779,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-					store32(mem, uint64(uint32(i32(0)))+64152, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+					store32(mem, uint64(uint32(i32(0)))+64760, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -79295,9 +79802,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+64176))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+64784))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -79309,7 +79816,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(64192)
+								v6 = v5<<3 + i32(64800)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -79328,8 +79835,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
-									store32(mem, uint64(uint32(i32(0)))+64152, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
+									store32(mem, uint64(uint32(i32(0)))+64760, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -79342,7 +79849,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64168))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+64776))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -79397,7 +79904,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(64456)
+									v3 = v4<<2 + i32(65064)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -79406,8 +79913,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
-									store32(mem, uint64(uint32(i32(0)))+64156, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
+									store32(mem, uint64(uint32(i32(0)))+64764, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -79445,32 +79952,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+64768, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+64172, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+64160))
+					store32(mem, uint64(uint32(i32(0)))+64780, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+64768))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+64160, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+64768, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+64176, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+64164))
+				store32(mem, uint64(uint32(i32(0)))+64784, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+64772))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+64164, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+64772, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+64172))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+64780))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+64160, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+64172, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+64768, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+64780, uint32(i32(0)))
 				return
 			}
 		}
@@ -79483,17 +79990,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(64192)
+		v1 = v3<<3 + i32(64800)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+64152))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+64760))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+64152, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+64760, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -79528,9 +80035,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(64456)
+		v4 = v3<<2 + i32(65064)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+64156))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+64764))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -79538,7 +80045,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+64156, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+64764, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -79604,7 +80111,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -79620,7 +80127,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -79641,7 +80148,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -79697,7 +80204,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(58844))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(59452))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -79718,7 +80225,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -79744,13 +80251,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+65260))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+64660))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+65268))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+65264))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -79770,8 +80277,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+64660, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+64656, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+65268, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+65264, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -79807,10 +80314,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+65260))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+64652, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
+				store32(mem, uint64(uint32(i32(0)))+65260, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+65264))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -79828,15 +80335,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+65260))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64660))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+65268))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+65264))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -79919,12 +80426,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64652))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+65260))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+64656))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+65264))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -80008,7 +80515,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(48395)
+			p12 := i32(48852)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -80017,7 +80524,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -80094,7 +80601,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -80117,7 +80624,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -80136,7 +80643,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -80157,13 +80664,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(64664), i32(64668), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(65272), i32(65276), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64668))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(64664), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+65276))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(65272), t2)
 		v4 = t3
 	}
 l1:
@@ -80172,10 +80679,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64664))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+65272))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -80193,13 +80700,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(64664), i32(64668), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(65272), i32(65276), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+64668))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(64664), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+65276))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(65272), t2)
 		v3 = t3
 	}
 l1:
@@ -80208,10 +80715,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+64664))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+65272))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -80276,7 +80783,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62320))
 	if t0 != i32(-1) {
 		return
 	}
@@ -80298,7 +80805,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(i32(64672)))
+			store32(m.memory, uint64(uint32(i32(0)))+62320, uint32(i32(0xff00)))
 			goto l2
 		}
 	l1:
@@ -80335,43 +80842,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+62320, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62320))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+61712, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+62320, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+61712))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+62320))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64700))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+65308))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(64676)
-		store32(mem, uint64(uint32(i32(0)))+64700, uint32(i32(64676)))
+		v1 = i32(65284)
+		store32(mem, uint64(uint32(i32(0)))+65308, uint32(i32(65284)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(60432))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(61040))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(58872), t3)
+	t4 := ___lctrans(t2+i32(59480), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -80582,7 +81089,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -81008,9 +81515,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+62320))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+61712, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+62320, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -81050,7 +81557,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+61712))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+62320))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -81093,7 +81600,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn954(v0 int32) {
+func fn958(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -81109,7 +81616,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn954(v0)
+		fn958(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -81191,22 +81698,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64704))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+65312))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+64704))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+65312))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+61832))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+62440))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+61832))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+62440))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -81521,7 +82028,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -81531,14 +82038,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+64648, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+65256, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -81573,7 +82080,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -81594,7 +82101,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -81622,7 +82129,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -81632,7 +82139,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -81762,7 +82269,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -81772,7 +82279,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -81888,13 +82395,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(39477), v3, i32(4))
+			t2 := m._memchr(i32(39835), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -81993,7 +82500,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(39477), t0, i32(4))
+		t1 := m._memchr(i32(39835), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -82014,12 +82521,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(64708)
+	return i32(65316)
 }
 func ___ofl_unlock() {
 }
@@ -82852,7 +83359,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(60527))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(61135))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -83783,7 +84290,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(48395), i32(1), v0)
+															_ = m.___fwritex(i32(48852), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -83954,7 +84461,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(48395), i32(1), v0)
+															_ = m.___fwritex(i32(48852), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -84112,13 +84619,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(40921)
+												p137 := i32(41346)
 												if v20 != 0 {
-													p137 = i32(30934)
+													p137 = i32(31188)
 												}
-												p138 := i32(42310)
+												p138 := i32(42735)
 												if v20 != 0 {
-													p138 = i32(32449)
+													p138 = i32(32703)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -84202,7 +84709,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+64648))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+65256))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -84272,7 +84779,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(61056))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(61664))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -84458,7 +84965,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(48759)
+							p87 := i32(49304)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -84901,7 +85408,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -85012,7 +85519,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(61056))])
+			t364 := int32(mem[uint32(v21+i32(61664))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -85277,7 +85784,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -85484,7 +85991,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(52117), i32(61720))
+	_ = m._fputs(i32(52543), i32(62328))
 	_abort()
 	panic("unreachable")
 }
@@ -85519,7 +86026,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -85814,7 +86321,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(61073))])
+						t18 := int32(mem[uint32(v5+i32(61681))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -85850,7 +86357,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(61073))])
+					t23 := int32(mem[uint32(v5+i32(61681))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -85866,7 +86373,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -85955,7 +86462,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -85970,7 +86477,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(61073))])
+					t35 := int32(mem[uint32(v5+i32(61681))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -86000,7 +86507,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(61073))])
+						t41 := int32(mem[uint32(v5+i32(61681))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -86046,7 +86553,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(61073))])
+					t48 := int32(mem[uint32(v5+i32(61681))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -86061,11 +86568,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(61329))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(61937))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(61073))])
+					t52 := int32(mem[uint32(v5+i32(61681))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -86095,7 +86602,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(61073))])
+						t58 := int32(mem[uint32(v5+i32(61681))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -86141,7 +86648,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(61073))])
+					t64 := int32(mem[uint32(v5+i32(61681))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -86153,7 +86660,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(61073))])
+			t66 := int32(mem[uint32(v5+i32(61681))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -86178,12 +86685,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(61073))])
+				t71 := int32(mem[uint32(v5+i32(61681))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -86210,14 +86717,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -86435,7 +86942,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -86743,7 +87250,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -87062,7 +87569,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -87100,14 +87607,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -87176,12 +87683,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(61304))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(61912))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(61344))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(61952))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -87229,7 +87736,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(61344))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(61952))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -87629,7 +88136,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -87920,7 +88427,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -88000,14 +88507,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -88747,7 +89254,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn997()
+									m.fn1001()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -89283,8 +89790,8 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn997() {
-	_ = m._fputs(i32(52117), i32(61720))
+func (m *Module) fn1001() {
+	_ = m._fputs(i32(52543), i32(62328))
 	_abort()
 	panic("unreachable")
 }
@@ -91888,11 +92395,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1030(v0, v1 int32) int32 {
+func fn1034(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1030(v0, v1)
+	t0 := fn1034(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
@@ -91983,7 +92490,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(64720)
+	p1 := i32(65328)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -92032,7 +92539,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+64676))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+65284))
 				if t6 != 0 {
 					goto l6
 				}
@@ -92044,7 +92551,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(61376))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(61984))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -92084,7 +92591,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -92118,7 +92625,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+64676))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+65284))
 		if t0 != 0 {
 			goto l2
 		}
@@ -92126,7 +92633,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -92158,7 +92665,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+64648, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+65256, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -92623,4 +93130,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00too few of these nodes can vote yet, so the client keeps using the previous ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00TLS files have changed: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00the lease expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x005e74b205054f638d7f491d1d9b9fee221eb791e8\x00host: too long, or not UTF-8\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00[|\x00\x00\x01\x00\x00\x00<8\x00\x001\x00\x00\x00\x93~\x00\x002\x00\x00\x00\x98z\x00\x00!\x00\x00\x00\n?\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\xae\xca\x00\x00\x19\x00\x00\x00\x93\x9f\x00\x00\x1b\x00\x00\x00\xf9\x96\x00\x00$\x00\x00\x00\xb8p\x00\x00%\x00\x00\x00\xcb8\x00\x00&\x00\x00\x00\xdap\x00\x006\x00\x00\x00ȋ\x00\x007\x00\x00\x00\\x\x00\x004\x00\x00\x00fx\x00\x003\x00\x00\x00Kx\x00\x005\x00\x00\x00c\x9a\x00\x00\x1e\x00\x00\x00\x18r\x00\x00 \x00\x00\x00v6\x00\x00\"\x00\x00\x00\xf1p\x00\x00#\x00\x00\x00J(\x00\x00\n\x00\x00\x00\xce~\x00\x00\a\x00\x00\x00|-\x00\x00\v\x00\x00\x00\xf0\xa9\x00\x00\f\x00\x00\x00~\xbe\x00\x00\r\x00\x00\x00\x9aI\x00\x00\x0e\x00\x00\x00\x94\xa6\x00\x00\x0f\x00\x00\x00\x00\x96\x00\x00\x0f\x00\x00\x00f(\x00\x008\x00\x00\x00sO\x00\x00\t\x00\x00\x00\x136\x00\x00\b\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x00{\x00\x00Cr\x00\x00ɹ\x00\x00\b\x00\x00\x00\xcb{\x00\x00Cr\x00\x00r\xbc\x00\x00\x10\x00\x00\x00g{\x00\x00Cr\x00\x00'\xba\x00\x00\x18\x00\x00\x00\xecz\x00\x00Cr\x00\x00H\xbb\x00\x00 \x00\x00\x00\xb3{\x00\x00Cr\x00\x00̺\x00\x00(\x00\x00\x00S{\x00\x00Cr\x00\x00g\xbb\x00\x000\x00\x00\x00<{\x00\x00Cr\x00\x00d\xb9\x00\x008\x00\x00\x00\xf85\x00\x00\x06\x8c\x00\x00\xfe\xb9\x00\x00@\x00\x00\x00-;\x00\x00\x06\x8c\x00\x00 \xbc\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00@\x00\x00\x00A\x00\x00\x00WRONGTYPE\x00\x00\x00G\x00\x00\x00H\x00\x00\x00P\x00\x00\x00Q\x00\x00\x00R\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00Z\x00\x00\x00\x00\x00\x00\x00[\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe6\x91\x00\x00F\x9f\x00\x00\x9a*\x00\x00\xa5*\x00\x005\xc8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00a\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x11\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x11\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00|-\x00\x00\v\x00\x00\x00\x00\x96\x00\x00\x0f\x00\x00\x00\x15\x8e\x00\x00\x13\x00\x00\x00\x0f;\x00\x00\x14\x00\x00\x00|\x9d\x00\x00\x15\x00\x00\x00d\x8f\x00\x00\x16\x00\x00\x00\xb1\xa3\x00\x00\x17\x00\x00\x00c6\x00\x00\x18\x00\x00\x00O\x8f\x00\x00\x18\x00\x00\x00\xa7\xa0\x00\x00\x19\x00\x00\x00i\x9b\x00\x00\x1f\x00\x00\x00ş\x00\x00\x1f\x00\x00\x00\"\xa5\x00\x00'\x00\x00\x00W~\x00\x00(\x00\x00\x00>\xa5\x00\x00)\x00\x00\x00\xae\xa0\x00\x00*\x00\x00\x00S\x9e\x00\x00+\x00\x00\x00\xf9\x8d\x00\x00.\x00\x00\x00>\x8c\x00\x00\x1d\x00\x00\x00P\x9d\x00\x00/\x00\x00\x00\xed(\x00\x000\x00\x00\x00\xfc\xca\x00\x000\x00\x00\x00\xf7\xca\x00\x00-\x00\x00\x00П\x00\x00-\x00\x00\x00\xb9\x9f\x00\x00-\x00\x00\x00\x10r\x00\x00-\x00\x00\x00\xea\x91\x00\x00\x1c\x00\x00\x00{I\x00\x00\n\x00\x00\x00\x95\x94\x00\x00\x02\x00\x00\x00\x82\x94\x00\x00\x02\x00\x00\x00j\x8b\x00\x00\x03\x00\x00\x00\xbb\x96\x00\x00\x04\x00\x00\x00\xe5\x8b\x00\x00\x05\x00\x00\x00\xa4,\x00\x00\x05\x00\x00\x007\x95\x00\x00\x10\x00\x00\x00:\x94\x00\x00\x11\x00\x00\x00\x99@\x00\x00\x06\x00\x00\x00J\xa5\x00\x00,\x00\x00\x00ς\x00\x00E\xa9\x00\x00?\xaa\x00\x00\x1a\x8f\x00\x00[ \x00\x00\x9e\xa9\x00\x00\xde\x12\x00\x00\x82\x98\x00\x00}O\x00\x00)\xa8\x00\x00Z\x04\x00\x00\xf1\x8e\x00\x00\n\x10\x00\x00o\xa8\x00\x00տ\x00\x00\x1c\xa9\x00\x00=\n\x00\x00\x00\xa8\x00\x00\xf4\x1e\x00\x00#\x99\x00\x00w\x15\x00\x00\xf3\xa8\x00\x00\xf0\xac\x00\x00\x98\xa8\x00\x00\xbdI\x00\x00\xff\xa9\x00\x003\x17\x00\x00ǩ\x00\x009\xae\x00\x00Ũ\x00\x00b\xb1\x00\x00Y\x98\x00\x00\xe0\x8f\x00\x00\n\xb1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?\xb9\x00\x00\x00\x00\x00\x005\xb9\x00\x00\x01\x00\x00\x00\xba\xb8\x00\x00\x00\x00\x00\x00\v\xb9\x00\x00\x01\x00\x00\x00\x03\xb9\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00 \xcc\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xc6>\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00]I\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x1f\x99\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00ُ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00dz\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xfew\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x11\x80\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x87}\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00_I\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00И\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x8e*\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00 \xdb\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00%\xdb\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00á\x00\x002\xa2\x00\x00Ty\x00\x00u\x88\x00\x00\xddx\x00\x00=q\x00\x00\xf84\x00\x0015\x00\x00\xbe\x81\x00\x00\x90-\x00\x00\xd4>\x00\x00\x91(\x00\x00\xff\xa1\x00\x00l\xa6\x00\x00\xb0\x80\x00\x00\xaf\x88\x00\x00\aw\x00\x00\x8d\xa1\x00\x00\xeb<\x00\x00މ\x00\x00\x1a\x8a\x00\x00\x12\x9c\x00\x00\x92\xa2\x00\x00o\x9e\x00\x00\xfb(\x00\x00\xebr\x00\x00s5\x00\x00\xb4\xa2\x00\x00T\x97\x00\x00C\x97\x00\x00\x06\x97\x00\x00ݒ\x00\x00u(\x00\x00N\x8e\x00\x00S<\x00\x00\xf5'\x00\x00\x91q\x00\x009\x9a\x00\x00\xfdp\x00\x00\x89}\x00\x00\xb3&\x00\x00շ\x00\x00\x00\x00\x00\x00\xdat\x00\x00i\xa2\x00\x00\xe5\xc7\x00\x00P\x92\x00\x00\xfa\x91\x00\x00Q\x93\x00\x00h0\x00\x00\xc51\x00\x007:\x00\x00A3\x00\x00<9\x00\x005O\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa17\x00\x00\xac7\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x81\x89\x00\x00p\x9a\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\x89\x00\x00\xca-\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U\x89\x00\x00\x89(\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\x89\x00\x00\xc0\x89\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6=\x00\x00rz\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00K\xb1\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda=\x00\x00vz\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xc5=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97=\x00\x00\xe4+\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \x89\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!\x81\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9fy\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x003\xb1\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd/\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xa2\xa7\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00D=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb4=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00b=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00+\xaa\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xea5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00+\xaa\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0*\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ӏ\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xc7\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xf5w\x00\x00\xca~\x00\x00\xbb\x8b\x00\x00\x00\x00\x00\x00\xa7\x8b\x00\x00\xa5\xc8\x00\x00\xb9\x8c\x00\x00Ɍ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,@\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*<\x00\x00B<\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10.\x00\x00\xe2\x80\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00π\x00\x00s\xc8\x00\x00o}\x00\x00o}\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xa4\x7f\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x81z\x00\x00\xe2\x80\x00\x00\xa2\x81\x00\x00\x00\x00\x00\x00\x89\x81\x00\x00\x88\xc8\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\\I\x00\x00P|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\bu\x00\x00Y?\x00\x00F\x81\x00\x00\xf8~\x00\x00\xca~\x00\x00\xf5w\x00\x00\xab\xb8\x00\x00\b\xb1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00T\x82\x00\x00z\x94\x00\x00\xe3\x93\x00\x00\x18~\x00\x00\x84I\x00\x00H,\x00\x00\xe5\x8b\x00\x00ԓ\x00\x00ݤ\x00\x00ɥ\x00\x00\"\xa6\x00\x00\xee\xa5\x00\x00X\x9b\x00\x00\x93\xa5\x00\x00\xa8\xa5\x00\x00ܥ\x00\x00\x91\x9b\x00\x00\xb8\xa5\x00\x00\x7f\x9b\x00\x00ݟ\x00\x00\x7f\xa5\x00\x00J\x9b\x00\x00\xb2\xa0\x00\x00\x92\xa3\x00\x00\xa6\xa3\x00\x00Ơ\x00\x00\x9c\xbf\x00\x00\x14E\x00\x00T\xbf\x00\x00\x98x\x00\x00\xfc;\x00\x00\xa8\x94\x00\x00\"\x96\x00\x00L\x81\x00\x00\f,\x00\x00\x1e,\x00\x00&\x80\x00\x00\as\x00\x00])\x00\x00\xf8&\x00\x00v.\x00\x00M|\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\8\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x9d\x8b\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x81\x8b\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00v\x8b\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x8d\x8b\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00zz\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00vz\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x00,\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x006\x89\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00!\x81\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xa9y\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x120\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x005x\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xb9*\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00>x\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xc2*\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xf1+\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\a6\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xcf*\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00ӏ\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00P\x8d\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00;@\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xcc<\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00o}\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xd0>\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\r?\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00ߎ\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00Ky\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xac4\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00vz\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x007|\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xc1\x93\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\x05+\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00q\x8e\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\xcfx\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00\xb4\x95\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\x19\x94\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xb14\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00%;\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xed}\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\x00\x00\x00\xa1\x00\x00\x00\xd0\xfc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\xf1\x00\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00options: not set up by redlock_semaphore_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00unexpected reply\x00appendonly\x00ms allows only\x00use Redis or Valkey\x00tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00use the key format of the other clients, or grant its ACL user access to the key\x00maxmemory_policy\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00#%u\x00permits: expected 1 to %d, got %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00o route to host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00same server as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00ACL failure in script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00fragment: not supported: remove the '#' and what follows it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00in this cluster, the key format\x00keyFormat\x00executing the script can't\x00always\x00unknown status\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00aof_rewrite_in_progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00can't access\x00not supported by this build or by the servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00no credentials\x00is a Sentinel, which keeps no locks\x00redisProcessCallbacks\x00redis\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00warning: %.*s\x00the client's\x00called from a thread other than the event loop's\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00; %s: %s%s%s\x00node %u: up%s%s\x00connection lost: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%u %s\x00%s: expected the path of a file, not %s\x00unexpected reply to %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00%s; %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s; an answer took %u ms, which is too long for a TTL of %u ms. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00warning: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00node %u: its %s may go unnoticed: %s\x00TLS: %s\x00REDLOCK_NODES: %s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[6] then\n  local key, may = ARGV[8], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[6] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[6] ~= '' then\n    local ttl = string.match(ARGV[6], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[6], ARGV[7]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nlocal function may(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function gather(rewound)\n  local info = ''\n  for part in string.gmatch('server stats cpu commandstats', '%S+') do\n    local text = redis.pcall('INFO', part)\n    if type(text) ~= 'string' then return end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return end\n  end\n  local function sum(names, before, after)\n    local total = 0\n    for name in string.gmatch(names, '%S+') do\n      local field = '\\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'\n      total = total + (string.match(info, field) or 0)\n    end\n    return total\n  end\n  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'), calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'), rewound and 1 or 0, was or 0}\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '\nif allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then\n  local stored = redis.pcall('GET', ran)\n  if not goes_on then\n    local deleted = not was and (old ~= '' or list or stored)\n    history = may('INFO') and gather(deleted or back or seen == life) or nil\n  elseif type(stored) == 'string' and #stored < 400 and\n    string.sub(stored, 1, #head) == head then\n    history = string.sub(stored, #head + 1)\n  end\n  if history and seen and seen ~= life then\n    history = string.gsub(history, '%d+$', function(other)\n      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))\n    end)\n  end\n  if history and head .. history ~= stored then\n    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end\n  end\nend\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')\nif was and was + 0 > now then was = shown end\nif was and ARGV[1] == '' then return {was, shown, '', came, others} end\nlocal list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}\nlocal allowed = type(list) ~= 'table'\nfor word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end\nlocal first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)\nlocal process, last = string.sub(ARGV[1], 1, 8), lives[#lives]\nlocal life = process .. ARGV[4]\nlocal origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\nlocal back = origin and origin == first and\n  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)\nlocal promoted = ARGV[4] ~= '' and allowed and\n  (not last or last ~= life and string.sub(last, 1, 8) == process)\nlocal whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'\nlocal goes_on = was and whole and not back and not promoted\nlocal born = goes_on and was or shown\nif was and not goes_on then count = math.max(count, 1) end\nif not goes_on or not first then first, lives = life, {} end\nif lives[#lives] ~= life then\n  count = count + 1\n  lives[#lives + 1] = life\n  if #lives > 8 then table.remove(lives, 1) end\nend\nif was and born + ARGV[6] <= now then return {'votes', shown, ''} end\nlocal changed = last and last ~= life and string.sub(last, 1, 8) == process\nif was and not goes_on or changed or count > #lives or not was and allowed and list then\n  return {'used', shown, ''}\nend\nif ARGV[7] == '' then return {'new', shown, ''} end\nborn = string.format('%.0f', now - ARGV[7])\nlocal text = ARGV[1] .. ':' .. born .. ':' .. ARGV[2]\nlocal listed = first .. ' ' .. count .. ' ' .. table.concat(lives, ' ')\nif text ~= old or allowed and listed ~= list then\n  local done = redis.pcall('SET', KEYS[1], text)\n  if done.err and not string.find(done.err, 'OOM', 1, true) then return done end\n  allowed = not redis.pcall('SET', KEYS[1] .. ':lives', listed).err\n  if not allowed then redis.pcall('SET', KEYS[1], text) end\nend\nlocal answer = {born, shown, allowed and first .. ' ' .. count .. ' ' .. life or ''}\nif came then answer[4], answer[5] = came, others end\nanswer[#answer + 1] = history\nreturn answer\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00is not a master\x00is a replica, not a master\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00a string without a NUL character\x00grant +info to its ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00expected yes or no\x00use a standalone server, with cluster-enabled no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease was not renewed, and expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00no answer; connecting again\x00retryMin\x00reconnectMin\x00server, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00longer than max-ttl\x00maxTtl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00the lease expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00mismatch\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00off\x00cannot resolve\x00must not be negative\x00slave\x00true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00renew the server's certificate\x00expected accept or refuse\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00ACL failure\x00expected tell, refuse or ignore\x00no mismatch any more\x00check that a Redis or Valkey server is there\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00no answer in time\x00client_name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00gauge\x00the number is too large\x00Double value is too large\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00redlock_semaphore_free\x00names no node\x00expected redis:// in front of each node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00protected mode\x00rlk_encode\x00shared: only with one resource\x00list each server once\x00persistence\x00:fence\x00URL of node %u: same server as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00can't run this command\x00ERR unknown command\x00list only that shard of the cluster, and keep the key format; see docs/deployments.md\x00give all clients a key format with a hash tag, such as '{redlock}%s', and then list only the shard that MOVED names; see docs/deployments.md\x00list independent masters instead, such as a separate Redis server on each Sentinel machine; see docs/deployments.md\x00list only that shard of the cluster, and give all clients the key format '{redlock}%s'; see docs/deployments.md\x00maxHold\x00; %zu more withheld\x00locks_held\x00permits: for one name, without token, shared and unlessHeld\x00%ld\x00pid\x00master_replid\x00not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00granted\x00connection refused\x00Connection refused\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00has expired\x00was restarted since it was first used, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00list a master that shares no data with other servers instead\x00it is a replica: list its master instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/lock/lock.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/semaphore.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x00]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00scheme: Sentinel is not supported, since a failover can lose a lock: list independent masters as redis://HOST:PORT\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00REDLOCK_TTL_MS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00set a password on the server, and put it into its URL\x00start the server there, or correct host and port in its URL\x00use one of the certificate's host names in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00semaphore: NULL\x00resource: NULL\x00REDLOCK_EINVAL\x00EVAL\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00unexpected reply to SUBSCRIBE\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00too long for a settings file: the limit is 64 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00\"'`<>\x00?family=\x00&family=\x00/host=\x00/%s=\x00for=\x00user=\x00?password=\x00&password=\x00pid=\x00?db=\x00&db=\x00@=\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x005e74b205054f638d7f491d1d9b9fee221eb791e8\x00host: too long, or not UTF-8\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x00\\x15\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00fb139420da957a0046098b4ed9af47313854d542\x00no TLS 1.2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00%40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00valkey://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00redis://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00%s+\x00*append*\x00&redlock:wake:*\x00***\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00certificate (tls_cert_file)\x00token: not for readers (shared)\x00!(c->flags & REDIS_IN_CALLBACK)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00give all clients the key format '{redlock}%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00 \t\"'\x00-_.:/[]@%\x00/?#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00!rlk_is_elsewhere(semaphore->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!lock->core.freed && \"this lock was already freed\"\x00!semaphore->freed && \"this semaphore was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%u \x00export \x00 or \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00-----BEGIN \x00ASK \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00, cannot vote: \x00, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Y}\x00\x00\x01\x00\x00\x00<8\x00\x001\x00\x00\x00\x91\x7f\x00\x002\x00\x00\x00\x96{\x00\x00!\x00\x00\x00\n?\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00X\xcc\x00\x00\x19\x00\x00\x00<\xa1\x00\x00\x1b\x00\x00\x00_\x98\x00\x00$\x00\x00\x00\xb6q\x00\x00%\x00\x00\x00\xcb8\x00\x00&\x00\x00\x00\xd8q\x00\x006\x00\x00\x00ƌ\x00\x007\x00\x00\x00Zy\x00\x004\x00\x00\x00dy\x00\x003\x00\x00\x00Iy\x00\x005\x00\x00\x00ɛ\x00\x00\x1e\x00\x00\x00\x16s\x00\x00 \x00\x00\x00v6\x00\x00\"\x00\x00\x00\xefq\x00\x00#\x00\x00\x00J(\x00\x00\n\x00\x00\x00\xcc\x7f\x00\x00\a\x00\x00\x00|-\x00\x00\v\x00\x00\x00\x9c\xab\x00\x00\f\x00\x00\x00\x9f\xc0\x00\x00\r\x00\x00\x00\x98J\x00\x00\x0e\x00\x00\x00=\xa8\x00\x00\x0f\x00\x00\x00;\x97\x00\x00\x0f\x00\x00\x00f(\x00\x008\x00\x00\x00qP\x00\x00\t\x00\x00\x00\x136\x00\x00\b\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xfe{\x00\x00As\x00\x00y\xbb\x00\x00\b\x00\x00\x00\xc9|\x00\x00As\x00\x00\"\xbe\x00\x00\x10\x00\x00\x00e|\x00\x00As\x00\x00\u05fb\x00\x00\x18\x00\x00\x00\xea{\x00\x00As\x00\x00\xf8\xbc\x00\x00 \x00\x00\x00\xb1|\x00\x00As\x00\x00|\xbc\x00\x00(\x00\x00\x00Q|\x00\x00As\x00\x00\x17\xbd\x00\x000\x00\x00\x00:|\x00\x00As\x00\x00\x14\xbb\x00\x008\x00\x00\x00\xf85\x00\x00\x04\x8d\x00\x00\xae\xbb\x00\x00@\x00\x00\x00-;\x00\x00\x04\x8d\x00\x00н\x00\x00H\x00\x00\x00no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00@\x00\x00\x00A\x00\x00\x00WRONGTYPE\x00\x00\x00G\x00\x00\x00H\x00\x00\x00P\x00\x00\x00Q\x00\x00\x00R\x00\x00\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00\x00\x00\x00Z\x00\x00\x00\x00\x00\x00\x00[\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe4\x92\x00\x00\xef\xa0\x00\x00\x9a*\x00\x00\xa5*\x00\x00\xda\xc9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\n\x9f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x11\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x11\x00\x00\x00\x0f\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00r\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00|-\x00\x00\v\x00\x00\x00;\x97\x00\x00\x0f\x00\x00\x00\x13\x8f\x00\x00\x13\x00\x00\x00\x0f;\x00\x00\x14\x00\x00\x00%\x9f\x00\x00\x15\x00\x00\x00b\x90\x00\x00\x16\x00\x00\x00Z\xa5\x00\x00\x17\x00\x00\x00c6\x00\x00\x18\x00\x00\x00M\x90\x00\x00\x18\x00\x00\x00P\xa2\x00\x00\x19\x00\x00\x00Ϝ\x00\x00\x1f\x00\x00\x00n\xa1\x00\x00\x1f\x00\x00\x00˦\x00\x00'\x00\x00\x00U\x7f\x00\x00(\x00\x00\x00\xe7\xa6\x00\x00)\x00\x00\x00W\xa2\x00\x00*\x00\x00\x00\xfc\x9f\x00\x00+\x00\x00\x00\xf7\x8e\x00\x00.\x00\x00\x00<\x8d\x00\x00\x1d\x00\x00\x00\xf9\x9e\x00\x00/\x00\x00\x00\xed(\x00\x000\x00\x00\x00\xa6\xcc\x00\x000\x00\x00\x00\xa1\xcc\x00\x00-\x00\x00\x00y\xa1\x00\x00-\x00\x00\x00b\xa1\x00\x00-\x00\x00\x00\x0es\x00\x00-\x00\x00\x00\xe8\x92\x00\x00\x1c\x00\x00\x00yJ\x00\x00\n\x00\x00\x00\x93\x95\x00\x00\x02\x00\x00\x00\x80\x95\x00\x00\x02\x00\x00\x00h\x8c\x00\x00\x03\x00\x00\x00\xf6\x97\x00\x00\x04\x00\x00\x00\xe3\x8c\x00\x00\x05\x00\x00\x00\xa4,\x00\x00\x05\x00\x00\x00r\x96\x00\x00\x10\x00\x00\x008\x95\x00\x00\x11\x00\x00\x00\x15A\x00\x00\x06\x00\x00\x00\xf3\xa6\x00\x00,\x00\x00\x00̓\x00\x00\xf1\xaa\x00\x00\xeb\xab\x00\x00\x18\x90\x00\x00[ \x00\x00J\xab\x00\x00\xde\x12\x00\x00\xe8\x99\x00\x00{P\x00\x00թ\x00\x00Z\x04\x00\x00\xef\x8f\x00\x00\n\x10\x00\x00\x1b\xaa\x00\x00\xf6\xc1\x00\x00Ȫ\x00\x00=\n\x00\x00\xac\xa9\x00\x00\xf4\x1e\x00\x00\x89\x9a\x00\x00w\x15\x00\x00\x9f\xaa\x00\x00\x9c\xae\x00\x00D\xaa\x00\x00\xbbJ\x00\x00\xab\xab\x00\x003\x17\x00\x00s\xab\x00\x00\xe5\xaf\x00\x00q\xaa\x00\x00\x12\xb3\x00\x00\xbf\x99\x00\x00ސ\x00\x00\xb6\xb2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00call('\x00\x00\x00\x00\x88\x00\x00\x00\x89\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xef\xba\x00\x00\x00\x00\x00\x00\xe5\xba\x00\x00\x01\x00\x00\x00j\xba\x00\x00\x00\x00\x00\x00\xbb\xba\x00\x00\x01\x00\x00\x00\xb3\xba\x00\x00\x02\x00\x00\x00sentinel\x00\x00\x00\x00\x00\x00\x00\x00\xca\xcd\x00\x00\x00\x00\x00\x00password=\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xc6>\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00[J\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x85\x9a\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00א\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00b{\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xfcx\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x0f\x81\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x85~\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00]J\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x006\x9a\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x8e*\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x80\xdd\x00\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x85\xdd\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00l\xa3\x00\x00ۣ\x00\x00Rz\x00\x00s\x89\x00\x00\xdby\x00\x00;r\x00\x00\xf84\x00\x0015\x00\x00\xbc\x82\x00\x00\x90-\x00\x00\xd4>\x00\x00\x91(\x00\x00\xa8\xa3\x00\x00\x15\xa8\x00\x00\xae\x81\x00\x00\xad\x89\x00\x00\x05x\x00\x006\xa3\x00\x00\xeb<\x00\x00܊\x00\x00\x18\x8b\x00\x00x\x9d\x00\x00;\xa4\x00\x00\x18\xa0\x00\x00\xfb(\x00\x00\xe9s\x00\x00s5\x00\x00]\xa4\x00\x00\xba\x98\x00\x00\xa9\x98\x00\x00l\x98\x00\x00ۓ\x00\x00u(\x00\x00L\x8f\x00\x00S<\x00\x00\xf5'\x00\x00\x8fr\x00\x00\x9f\x9b\x00\x00\xfbq\x00\x00\x87~\x00\x00\xb3&\x00\x00\x85\xb9\x00\x00\x00\x00\x00\x00\xd8u\x00\x00\x12\xa4\x00\x00\x8a\xc9\x00\x00N\x93\x00\x00\xf8\x92\x00\x00O\x94\x00\x00h0\x00\x00\xc51\x00\x007:\x00\x00A3\x00\x00<9\x00\x003P\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa17\x00\x00\xac7\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7f\x8a\x00\x00֛\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\x8a\x00\x00\xca-\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00S\x8a\x00\x00\x89(\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x8a\x00\x00\xbe\x8a\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6=\x00\x00p{\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xfb\xb2\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xda=\x00\x00t{\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xc5=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x97=\x00\x00\xe4+\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1e\x8a\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1f\x82\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9dz\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xe3\xb2\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd/\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00N\xa9\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00D=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00U=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb4=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00b=\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84=\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\u05eb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xea5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\u05eb\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0*\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ѐ\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00ŀ\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xf3x\x00\x00\xc8\x7f\x00\x00\xb9\x8c\x00\x00\x00\x00\x00\x00\xa5\x8c\x00\x00J\xca\x00\x00\xb7\x8d\x00\x00Ǎ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,@\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*<\x00\x00B<\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10.\x00\x00\xe0\x81\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00́\x00\x00\x18\xca\x00\x00m~\x00\x00m~\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xa2\x80\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x7f{\x00\x00\xe0\x81\x00\x00\xa0\x82\x00\x00\x00\x00\x00\x00\x87\x82\x00\x00-\xca\x00\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00ZJ\x00\x00N}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06v\x00\x00Y?\x00\x00D\x82\x00\x00\xf6\x7f\x00\x00\xc8\x7f\x00\x00\xf3x\x00\x00[\xba\x00\x00\xb4\xb2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00R\x83\x00\x00x\x95\x00\x00\xe1\x94\x00\x00\x16\x7f\x00\x00\x82J\x00\x00H,\x00\x00\xe3\x8c\x00\x00Ҕ\x00\x00\x86\xa6\x00\x00r\xa7\x00\x00˧\x00\x00\x97\xa7\x00\x00\xbe\x9c\x00\x00<\xa7\x00\x00Q\xa7\x00\x00\x85\xa7\x00\x00\xf7\x9c\x00\x00a\xa7\x00\x00\xe5\x9c\x00\x00\x86\xa1\x00\x00(\xa7\x00\x00\xb0\x9c\x00\x00[\xa2\x00\x00;\xa5\x00\x00O\xa5\x00\x00o\xa2\x00\x00\xbd\xc1\x00\x00\x90E\x00\x00u\xc1\x00\x00\x96y\x00\x00\xfc;\x00\x00\xe3\x95\x00\x00]\x97\x00\x00J\x82\x00\x00\f,\x00\x00\x1e,\x00\x00$\x81\x00\x00\x05t\x00\x00])\x00\x00\xf8&\x00\x00v.\x00\x00K}\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\8\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x9b\x8c\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x7f\x8c\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00t\x8c\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x8b\x8c\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00x{\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00t{\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x00,\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x004\x8a\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x1f\x82\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xa7z\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x120\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x003y\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xb9*\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00<y\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xc2*\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xf1+\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\a6\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xcf*\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00ѐ\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00N\x8e\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00;@\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\xcc<\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00m~\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xd0>\x00\x00\x02\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\r?\x00\x00\x05\x00\x00\x00\x80\x00\x00\x00\x01\x00\x00\x00ݏ\x00\x00\x05\x00\x00\x00\x81\x00\x00\x00\x01\x00\x00\x00Iz\x00\x00\x05\x00\x00\x00\x82\x00\x00\x00\x01\x00\x00\x00\xac4\x00\x00\x00\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00t{\x00\x00\x01\x00\x00\x00\x8c\x00\x00\x00\x04\x00\x00\x005}\x00\x00\x01\x00\x00\x00\x90\x00\x00\x00\x04\x00\x00\x00\xbf\x94\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\b\x00\x00\x00\x05+\x00\x00\x02\x00\x00\x00\xa0\x00\x00\x00\x01\x00\x00\x00o\x8f\x00\x00\x02\x00\x00\x00\xa1\x00\x00\x00\x01\x00\x00\x00\xcdy\x00\x00\x03\x00\x00\x00\xa4\x00\x00\x00\x04\x00\x00\x00\xef\x96\x00\x00\x02\x00\x00\x00\xb8\x00\x00\x00\x01\x00\x00\x00\x17\x95\x00\x00\x02\x00\x00\x00\xc5\x00\x00\x00\x01\x00\x00\x00\xb14\x00\x00\x01\x00\x00\x00\xc8\x00\x00\x00\b\x00\x00\x00%;\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xeb~\x00\x00\x05\x00\x00\x00\xdc\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\x00\x00\x00\xa1\x00\x00\x000\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x\xf3\x00\x00"
