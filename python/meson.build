@@ -49,6 +49,7 @@ framework_tests = {
 	'greenlets': ['24560', 'test_greenlets', 'gevent'],
 	'fastapi': ['24570', 'test_fastapi', 'fastapi'],
 	'django': ['24540', 'test_django', 'django', 'gunicorn'],
+	'django, middleware': ['24550', 'test_django_middleware', 'django'],
 }
 
 if have_cli and have_server

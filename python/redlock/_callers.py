@@ -119,8 +119,7 @@ class _Visit:
         self.token = _visit.set(self)
 
     def is_here(self) -> bool:
-        if self.thread is not threading.current_thread():
-            return False
+        """Call this only on the thread of the visit."""
         try:
             _visit.reset(self.token)
         except (ValueError, RuntimeError):  # It is from the context of which this is a copy.
@@ -137,18 +136,57 @@ class _Visit:
 _visit: contextvars.ContextVar[_Visit] = contextvars.ContextVar("redlock")
 
 
+class Worker:
+    """The only thread of a ThreadPoolExecutor. Programs use such a pool to keep related jobs on one
+    thread, as Django does under ASGI with the middleware and the view of a request."""
+
+    job: Optional[Who] = None  # The future of the job that called last.
+
+
+_this_thread = threading.local()
+
+
+def _only_worker(thread: Any) -> Optional[Worker]:
+    """None if the thread's pool can have others. Cached, because a job can outlive its pool."""
+    if not hasattr(_this_thread, "worker"):
+        pools = [each() for each in getattr(thread, "_args", ()) if isinstance(each, weakref.ref)]
+        is_alone = any(getattr(pool, "_max_workers", 0) == 1 for pool in pools)
+        _this_thread.worker = Worker() if is_alone else None
+    worker: Optional[Worker] = _this_thread.worker
+    return worker
+
+
+def job_of(caller: object) -> object:
+    """The future of a Worker's current job. Any other caller is its own job."""
+    job = caller.job() if isinstance(caller, Worker) and caller.job else None
+    return caller if job is None else job
+
+
+def _globals_of(module: str) -> object:
+    return getattr(sys.modules.get(module), "__dict__", None)
+
+
 def job_or_thread() -> object:
-    """The future of the ThreadPoolExecutor's job that runs here, or this thread in its context."""
+    """A Worker, the future of a larger pool's job that runs here, or this thread in its context."""
     thread = threading.current_thread()
     if thread is threading.main_thread():  # No pool has it.
         return thread
-    frame = sys._getframe().f_back
-    pool = getattr(sys.modules.get("concurrent.futures.thread"), "__dict__", None)
-    while pool is not None and frame is not None:
+    frame, future, pool = sys._getframe().f_back, None, _globals_of("concurrent.futures.thread")
+    # Around an async view under WSGI, Django sends jobs back to the thread of their request.
+    asgiref, is_sent_back = _globals_of("asgiref.current_thread_executor"), False
+    while pool is not None and frame is not None and future is None:
         if frame.f_globals is pool:
             future = getattr(frame.f_locals.get("self"), "future", None)
-            if future is not None:
-                return future
+        elif frame.f_globals is asgiref:
+            is_sent_back = True
         frame = frame.f_back
+    worker = _only_worker(thread)
+    if worker is not None:
+        worker.job = None if future is None else weakref.ref(future)
+        return worker
+    if future is not None:
+        return future
     visit = _visit.get(None)
-    return visit if visit is not None and visit.is_here() else _Visit()
+    if visit is not None and visit.thread is thread and (is_sent_back or visit.is_here()):
+        return visit
+    return _Visit()

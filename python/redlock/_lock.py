@@ -75,8 +75,9 @@ class BaseLock(Unsent):
       expired lease that has not been released yet), this caller sees none: methods raise NotHeld or
       Lost, and `held` is False and logs a warning.
 
-    Each job in a thread pool counts as a separate caller. A call that is wrapped in
-    asyncio.wait_for() or shield() belongs to the task that made the call.
+    Each job in a thread pool counts as a separate caller, except in a ThreadPoolExecutor with a
+    single worker, where the thread is the caller. A call that is wrapped in asyncio.wait_for() or
+    shield() belongs to the task that made the call.
 
     Dropping the last reference to this object does not release the lock. It remains held until its
     lease expires or, with renew=True, until the client is closed or the program exits.
@@ -290,10 +291,9 @@ class BaseLock(Unsent):
         callers, limit = self._callers(), wait_ms(wait)
         mine = self._uses.own(callers[:1]) if self._uses.open else None
         if mine is not None and mine.held and mine.callers[0] is callers[0]:
-            if wait is not None:  # The wait would be in vain.
-                raise Held(_errors.EHELD, "already held by this thread or task", self.name)
-            words = "already held by this thread or task, which would wait for itself"
-            raise Error(_errors.EBUSY, words, self.name)
+            # A Worker may wait for the lease of an earlier job, which another thread can release.
+            if mine is self._uses.of_job(callers[0]) or (limit == 0 and not use.in_block):
+                raise self._already_held(wait)
         if self._is_token_in_use():
             words = "token: only one thread or task at a time can use this lock object"
             raise Error(_errors.EBUSY, words, self.name)
@@ -321,6 +321,12 @@ class BaseLock(Unsent):
             self._uses.got(use, before)
         self._recycle(mutex)
         raise lib.lock_error(operation.status, operation.text, self.name)
+
+    def _already_held(self, wait: Optional[float]) -> Error:
+        words = "already held by this thread or task"
+        if wait is None:
+            return Error(_errors.EBUSY, f"{words}, which would wait for itself", self.name)
+        return Held(_errors.EHELD, words, self.name)  # The wait would be in vain.
 
     async def _acquire(self, blocking: Optional[bool], timeout: Optional[float]) -> bool:
         blocking = option_flag("blocking", blocking, True)

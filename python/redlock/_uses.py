@@ -8,7 +8,7 @@ from __future__ import annotations
 import weakref
 from typing import TYPE_CHECKING, Any, Dict, Optional, Sequence
 
-from ._callers import has_ended
+from ._callers import Worker, has_ended, job_of
 
 if TYPE_CHECKING:
     from ._callers import Block, Who
@@ -68,7 +68,14 @@ class Uses:
 
     def _latest_of(self, who: Who) -> Optional[Use]:
         one = who()
+        if isinstance(one, Worker):  # A job without a lease continues the oldest of its thread.
+            uses = [use for use in list(self.open) if use.callers[0] is who]
+            if uses:
+                return self.of_job(who) if self.of_job(who) in uses else uses[0]
         return None if one is None else self.latest.get(one)
+
+    def of_job(self, who: Who) -> Optional[Use]:
+        return self.latest.get(job_of(who()))
 
     def begin(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
         """Returns the use that gets the lease: a block that acquires again continues with it."""
@@ -78,6 +85,7 @@ class Uses:
                 continue
             if old.in_block and old.callers[0] is who and not (use.in_block or old.waits):
                 self.busy[mutex], old.mutex, old.waits = old, None, True
+                self.latest[job_of(who())] = old
                 return old
             if not old.in_block and (who is callers[0] or old.callers[0] is not who):
                 self.end(old)
@@ -88,7 +96,7 @@ class Uses:
         if len(self.busy) > 1 or self.open:
             use.has_rivals = self.contended = True
         use.callers, use.waits = callers, True
-        self.latest[callers[0]()] = use
+        self.latest[callers[0]()] = self.latest[job_of(callers[0]())] = use
         self._share(use)
         return use
 

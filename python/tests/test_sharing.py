@@ -257,6 +257,38 @@ class Threads(unittest.TestCase):
         pool.submit(next, second, None).result()
         self.assertTrue(self.is_free("two jobs"))
 
+    def test_a_late_job_on_a_pool_of_one_thread_does_not_see_the_next_lease(self):
+        lock = self.client.lock("late job", ttl=60, fence=True)
+        late, following = self.pool(1), self.pool(1)
+        late.submit(lock.acquire).result()
+        self.client.lock(lock.name, token=lock.token).release()
+        self.assertIsInstance(late.submit(lock.extend).exception(), redlock.Lost)
+        following.submit(lock.acquire).result()
+        self.assertEqual(late.submit(lambda: (lock.held, lock.fence)).result(), (False, 0))
+        self.assertIsInstance(late.submit(lock.release).exception(), redlock.Lost)
+        following.submit(lock.release).result()
+
+    def test_a_leader_on_a_pool_of_one_thread_remains_the_leader(self):
+        def tick(timeout):
+            return lock.acquire(timeout > 0, timeout) or lock.held
+
+        client = redlock.Client(URLS, ttl=60, node_timeout=5)
+        self.addCleanup(client.close)
+        lock, leader, other = client.lock("leader"), self.pool(1), self.pool(1)
+        self.assertEqual(list(leader.map(tick, [30, 0, 0])), [True] * 3)
+        self.assertFalse(other.submit(tick, 0).result())
+        self.assertEqual(list(leader.map(tick, [1, 0])), [True] * 2)
+        leader.submit(lock.release).result()
+
+    def test_a_pool_of_one_thread_releases_the_permits_of_its_jobs(self):
+        lock, pool = self.client.lock("permits of jobs", ttl=60, permits=3), self.pool(1)
+        permits = [pool.submit(lambda: lock.acquire() and lock.permit).result() for _ in range(2)]
+        self.assertIs(pool.submit(lock.acquire, False).result(), False)
+        for permit in permits:
+            self.assertEqual(pool.submit(lambda: lock.permit).result(), permit)
+            pool.submit(lock.release).result()
+        self.assertFalse(lock.held)
+
     def test_a_copied_context_is_another_caller(self):
         def release():
             until(lambda: lock._uses.busy)
