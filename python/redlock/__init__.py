@@ -97,6 +97,9 @@ class Lock(BaseLock):
         another client still holds the lock. With blocking=False or a timeout, it behaves like
         threading.Lock and returns False instead; timeout=-1 waits indefinitely. In either case, it
         raises NoQuorum if it fails because too few servers can vote.
+
+        A caller can hold only one permit or read lock through each Lock object. Waiting for a
+        second one raises Error, even with a timeout.
         """
         return now(self._acquire(blocking, timeout))
 

@@ -324,6 +324,9 @@ class BaseLock(Unsent):
 
     def _already_held(self, wait: Optional[float]) -> Error:
         words = "already held by this thread or task"
+        if (self._permits > 1 or self._shared) and wait_ms(wait) != 0:  # There may be room.
+            words += ": use a separate lock object for each lease"
+            return Error(_errors.EBUSY, words, self.name)
         if wait is None:
             return Error(_errors.EBUSY, f"{words}, which would wait for itself", self.name)
         return Held(_errors.EHELD, words, self.name)  # The wait would be in vain.

@@ -186,6 +186,19 @@ class Threads(unittest.TestCase):
         lock.release()
         self.assertTrue(self.is_free("twice"))
 
+    def test_waiting_for_a_second_permit_or_read_lock_is_an_error(self):
+        for options in ({"permits": 3}, {"shared": True}):
+            with self.client.lock(f"second {options}", wait=30, ttl=60, **options) as lock:
+                for call in (lambda: lock.acquire(timeout=30), lock.acquire, lock.__enter__):
+                    with self.assertRaisesRegex(redlock.Error, "separate lock object") as caught:
+                        call()
+                    self.assertNotIsInstance(caught.exception, redlock.Held)
+                self.assertIs(lock.acquire(blocking=False), False)
+                self.assertIs(lock.acquire(timeout=0), False)
+        for options in ({}, {"permits": 1}):
+            with self.client.lock(f"second {options}", ttl=60, **options) as lock:
+                self.assertIs(lock.acquire(timeout=30), False)
+
     def test_a_lock_with_a_token_is_for_one_thread_at_a_time(self):
         """They would have the same token, and release each other's lease."""
         lock = self.client.lock("token", token="one for all")
