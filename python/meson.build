@@ -7,6 +7,7 @@ python_tests = {
 	'test_layout': '24120',
 	'test_callbacks': '24140',
 	'test_sharing': '24160',
+	'test_blocks': '24170',
 	'test_notifications': '24180',
 	'test_notifications_asyncio': '24200',
 	'test_trio': '24220',

@@ -84,6 +84,7 @@ __all__ = ["Cancelled", "Client", "Error", "Held", "Holder", "Lock", "Lost", "Mi
 __all__ += ["NoQuorum", "NotHeld"]
 
 Result = TypeVar("Result")
+_Self = TypeVar("_Self", bound="Lock")
 
 
 class Lock(BaseLock):
@@ -134,14 +135,14 @@ class Lock(BaseLock):
             use = self._uses.latest.get(waiting)  # A job of a pool is known by its future.
             now(self._exit(use or self._to_end(None), Cancelled, None))
 
-    def __enter__(self) -> Lock:
+    def __enter__(self: _Self) -> _Self:
         use = Use(True, Block.entered_from(sys._getframe().f_back))
         try:
             now(self._take(self._wait, use))
+            return self._view_of(use)
         except BaseException as trouble:
             self._drop(trouble, use)
             raise
-        return self
 
     @ends_its_block
     def __exit__(

@@ -110,8 +110,9 @@ class AwaitedLock(BaseLock):
         return ending
 
     async def __aenter__(self: Self) -> Self:
-        await self._take(self._wait, Use(True, Block.entered_from(sys._getframe().f_back)))
-        return self
+        use = Use(True, Block.entered_from(sys._getframe().f_back))
+        await self._take(self._wait, use)
+        return self._view_of(use)
 
     @ends_its_block
     async def __aexit__(

@@ -21,6 +21,7 @@ from ._operations import Host, Operation, call, log
 from ._options import Name, Names, check_callbacks, option_flag, option_ms, option_number
 from ._options import to_bytes, wait_ms
 from ._uses import Use, Uses
+from ._views import Viewable
 
 if TYPE_CHECKING:
     from ._callers import Who
@@ -56,17 +57,21 @@ class Unsent:
         raise TypeError(f"a redlock {kind} cannot be sent to another process: create one there")
 
 
-class BaseLock(Unsent):
+class BaseLock(Unsent, Viewable):
     """A lock on one name, or on several names that are acquired all together or not at all.
 
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
     (`async with` in an event loop), or call acquire() and release(). Entering the block raises Held
     if the wait times out, and leaving it raises Lost if the lease has expired or been lost.
 
-    Threads and tasks can share a Lock object, unless it has the `token` option. Each acquire() call
-    and each `with` block gets its own lease, and a block always releases that lease, even if it
-    finishes in a different thread or task. The lease that `held`, extend(), release() and the other
-    members refer to depends on the caller:
+    Prefer one Lock object per use. However, threads and tasks can share one, unless it has the
+    `token` option. Each acquire() call and each `with` block gets its own lease, and a block always
+    releases that lease, even if it finishes in a different thread or task.
+
+    `with shared as lock` binds an object that equals `shared` and has the same attributes, but
+    refers to that block's lease from any thread or task, even after the block. It sees another
+    lease only if you acquire one through it. On `shared` itself, the lease that `held`, extend(),
+    release() and the other members refer to depends on the caller:
 
     - A caller that acquired the lock sees its own lease.
     - A caller that has competed with others for the lock never sees their lease.
@@ -149,6 +154,7 @@ class BaseLock(Unsent):
             self._token = ctypes.create_string_buffer(to_bytes("token", token))
             options.token, options.token_len = ctypes.addressof(self._token), len(self._token) - 1
         self._options, self._own_token = options, token is not None
+        self._allow_views()
         self._uses, self._has_warned = Uses(), False
         self._acts_for: Dict[Who, Sequence[Who]] = {}  # See for_its_caller().
         self._unused: List[Mutex] = [self._new_mutex(client._open_client())]
@@ -195,8 +201,8 @@ class BaseLock(Unsent):
             raise self._not_held(_errors.EEXPIRED)
         return self._get_unused()
 
-    def _recycle(self, mutex: Mutex) -> None:
-        if not self._unused:
+    def _recycle(self, mutex: Mutex, use: Use) -> None:
+        if not self._unused and not use.is_viewed:
             self._unused.append(mutex)
 
     # Whose lease it is.
@@ -207,7 +213,9 @@ class BaseLock(Unsent):
         return (me, *self._acts_for.get(me, ()))
 
     def _my_use(self) -> Optional[Use]:
-        uses = self._uses
+        uses, view = self._uses, self._views.get(id(self))
+        if view is not None:
+            return uses.seen_through(view, self._callers() if uses.has_marks else ())
         only = uses.only()
         if not uses.contended:  # Saves finding out who calls.
             return only
@@ -221,12 +229,12 @@ class BaseLock(Unsent):
         return None if use is None else use.mutex
 
     def _to_release(self) -> Optional[Use]:
-        use = self._uses.own(self._callers())
-        if use is None:
-            use = self._uses.only()
-            if use is not None and use.in_block and not use.is_orphan():
-                return None
-        return use
+        callers = self._callers()
+        own = self._uses.own(callers)
+        use = self._my_use() if id(self) in self._views else own or self._uses.only()
+        if use is None or use is own or use.callers[0] in callers:
+            return use
+        return None if use.in_block and not use.is_orphan() else use
 
     def _to_end(self, block: Optional[Block]) -> Optional[Use]:
         """The use of the block that ends. Programs can also call the exit method themselves."""
@@ -242,12 +250,19 @@ class BaseLock(Unsent):
         return use
 
     def _is_ambiguous(self) -> bool:
-        return len(self._uses.open) > 1 and self._uses.own(self._callers()) is None
+        return len(self._uses.open) > 1 and self._my_use() is None
 
     def _is_token_in_use(self) -> bool:
         """Two leases with one token would release each other."""
         uses = self._uses
         return self._own_token and (bool(uses.busy) or any(use.held for use in list(uses.open)))
+
+    def _begin_use(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
+        use, view = self._uses.begin(use, callers, mutex), self._views.get(id(self))
+        if view is not None:
+            self._uses.has_marks = True
+            use.marks |= {view.mark}
+        return use
 
     def _got(self, use: Use, mutex: Mutex) -> None:
         mutex.acquired, mutex.ending = True, None
@@ -301,7 +316,7 @@ class BaseLock(Unsent):
         before = None if mine is None else mine.mutex
         try:
             waiting.add(mutex)
-            use = self._uses.begin(new, callers, mutex)
+            use = self._begin_use(new, callers, mutex)
             use.may_warn = limit == 2**64 - 1
             operation = await self._run(mutex, lib.LOCK, limit)
             if operation.status == 0:
@@ -319,7 +334,7 @@ class BaseLock(Unsent):
         if before is not None and before.client.forked:  # release() must still refuse that lease.
             new.in_block = False
             self._uses.got(use, before)
-        self._recycle(mutex)
+        self._recycle(mutex, use)
         raise lib.lock_error(operation.status, operation.text, self.name)
 
     def _already_held(self, wait: Optional[float]) -> Error:
@@ -376,7 +391,7 @@ class BaseLock(Unsent):
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
                 if use is None or not known:
-                    use = self._uses.begin(Use(), self._callers(), mutex)
+                    use = self._begin_use(Use(), self._callers(), mutex)
                 self._got(use, mutex)
             return operation
         except BaseException:
@@ -416,7 +431,7 @@ class BaseLock(Unsent):
                 self._uses.got(use, mutex)
             raise lib.lock_error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
-        self._recycle(mutex)
+        self._recycle(mutex, use)
         if operation.status in (_errors.EEXPIRED, _errors.ELOST) and not acquired:
             raise self._not_held(operation.status)
         if operation.status != 0:
@@ -473,7 +488,7 @@ class BaseLock(Unsent):
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
             use.left, mutex.acquired = status == 0, False
             self._uses.end(use)
-            self._recycle(mutex)
+            self._recycle(mutex, use)
         lib.check(status, None, self.name)
 
     def cancel(self) -> bool:
@@ -557,6 +572,7 @@ class Watch(Operation):
         before, lock._uses.contended = latest.pop(me, None), True
         # The callback asks about this lease, or about none if it is gone.
         use = latest[me] = self.use if self.use.mutex is self.lease else Use()
+        use.marks = self.use.marks
         call(self.callback, lock)
         if latest.get(me) is use:
             del latest[me]

@@ -6,13 +6,14 @@ Other threads may change these containers at any moment, so list() copies them b
 from __future__ import annotations
 
 import weakref
-from typing import TYPE_CHECKING, Any, Dict, Optional, Sequence
+from typing import TYPE_CHECKING, Any, Dict, FrozenSet, Optional, Sequence
 
 from ._callers import Worker, has_ended, job_of
 
 if TYPE_CHECKING:
     from ._callers import Block, Who
     from ._mutex import Mutex
+    from ._views import View
 
 FEW = 4  # So many uses can be examined at each acquire().
 
@@ -24,6 +25,8 @@ class Use:
     mutex: Optional[Mutex] = None  # Only while there is a lease to release.
     left = over = has_rivals = waits = False
     may_warn = False  # It waits without a limit, and has not been told of a deadlock.
+    marks: FrozenSet[object] = frozenset()  # Of the views through which it was acquired.
+    is_viewed = False  # A helper thread may be about to use its mutex, so no later lease gets that.
 
     def __init__(self, in_block: bool = False, block: Optional[Block] = None) -> None:
         self.in_block = in_block
@@ -51,6 +54,7 @@ class Uses:
         self.busy: Dict[Mutex, Use] = {}  # Waits, adoptions and releases that are under way.
         self.latest: weakref.WeakKeyDictionary[Any, Use] = weakref.WeakKeyDictionary()
         self.contended = False  # Until then, all callers mean the only lease.
+        self.has_marks = False  # Until then, each view means the lease of its block.
         self._newest: Optional[Use] = None
         self._limit = FEW
 
@@ -65,6 +69,17 @@ class Uses:
     def only(self) -> Optional[Use]:
         uses = list(self.open) if len(self.open) == 1 else ()
         return uses[0] if len(uses) == 1 else None
+
+    def seen_through(self, view: View, callers: Sequence[Who]) -> Optional[Use]:
+        """The use of the view's block, unless the view has itself served as a lock object."""
+        use = self.own(callers)
+        if use is None or not (use is view.use or view.mark in use.marks):
+            later = [each for each in list(self.open) if view.use.over and view.mark in each.marks]
+            if len(later) > 1:
+                return None
+            use = later[0] if later else view.use
+        use.is_viewed = True
+        return use
 
     def _latest_of(self, who: Who) -> Optional[Use]:
         one = who()

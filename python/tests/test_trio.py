@@ -29,6 +29,16 @@ def in_trio(test):
 
 class Trio(unittest.TestCase):
     @in_trio
+    async def test_a_block_binds_its_own_lease(self, client):
+        shared = client.lock("trio blocks", ttl=60, permits=2)
+        async with shared as late:
+            with self.assertRaisesRegex(redlock.Error, "separate lock object"):
+                await late.acquire(timeout=30)
+        async with shared as lock:
+            self.assertFalse(await trio.to_thread.run_sync(late.locked))
+            self.assertTrue(await trio.to_thread.run_sync(lock.locked))
+
+    @in_trio
     async def test_a_cancelled_adoption_leaves_the_keys(self, client):
         theirs = client.lock("trio adoption", ttl=50)
         await theirs.acquire()

@@ -1,0 +1,172 @@
+"""What `with ... as lock` binds, and what is left of a block when it is over."""
+
+import asyncio
+import concurrent.futures
+import gc
+import unittest
+import weakref
+from unittest import mock
+
+import redlock
+import redlock.asyncio
+from support import URLS
+
+NO_LEASE = (False, 0, None, -1)
+
+
+def lease(lock):
+    return lock.held, lock.fence, lock.token, lock.permit
+
+
+def in_thread(call, *arguments):
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        return pool.submit(call, *arguments).result()
+
+
+class Threads(unittest.TestCase):
+    def setUp(self):
+        self.client = redlock.Client(URLS, ttl=60, node_timeout=5)
+        self.addCleanup(self.client.close)
+
+    def test_a_finished_block_does_not_see_or_touch_the_next_lease(self):
+        for options in ({"fence": True}, {"permits": 2}, {"token": "one for all"}):
+            shared = self.client.lock(f"finished {options}", **options)
+            with shared as late:
+                pass
+            with shared as lock:
+                self.assertEqual([lease(late), in_thread(lease, late)], [NO_LEASE] * 2)
+                for method in (late.extend, late.release, late.leave):
+                    self.assertRaises(redlock.Lost, method)
+                    self.assertRaises(redlock.Lost, in_thread, method)
+                lock.extend()
+
+    def test_a_helper_that_is_paused_within_a_call_does_not_see_the_next_lease(self):
+        def paused(handle, fence=redlock._library.mutex_fence):
+            shared.__exit__(None, None, None)
+            shared.acquire()
+            return fence(handle)
+
+        shared = self.client.lock("paused", fence=True)
+        lock = shared.__enter__()
+        with mock.patch("redlock._library.mutex_fence", paused):
+            self.assertEqual(lock.fence, 0)
+
+    def test_any_thread_sees_the_lease_of_each_block(self):
+        shared = self.client.lock("two blocks", permits=2)
+        theirs = in_thread(shared.__enter__)
+        with shared as mine:
+            self.assertEqual({mine.permit, theirs.permit}, {0, 1})
+            self.assertEqual(in_thread(lease, mine), lease(shared))
+            in_thread(mine.extend)
+            theirs.__exit__(None, None, None)
+            self.assertEqual((mine.held, theirs.held), (True, False))
+
+    def test_it_can_be_acquired_again(self):
+        shared = self.client.lock("again")
+        with shared as lock:
+            for each in (lock, shared):
+                each.release()
+                each.acquire()
+                self.assertTrue(in_thread(lock.locked))
+        in_thread(lock.acquire)
+        self.assertTrue(lock.held and shared.held)
+        in_thread(lock.release)
+        with lock as inner:
+            self.assertTrue(lock.held and inner.held and in_thread(lock.locked))
+        with shared:
+            self.assertFalse(lock.held or inner.held)
+
+    def test_threads_can_share_it_as_a_lock_object(self):
+        def work():
+            lock.acquire()
+            permit = lock.permit
+            lock.release()
+            return permit
+
+        with self.client.lock("shared again", permits=2) as lock:
+            self.assertEqual({in_thread(work), lock.permit}, {0, 1})
+
+    def test_it_passes_for_its_lock(self):
+        class Plain(redlock.Lock):
+            def count(self):
+                self.calls += 1
+                return super().locked()
+
+        class Slots:
+            __slots__ = ("calls",)
+
+        class Slotted(Slots, Plain):
+            __slots__ = ("note",)
+
+        for kind in (Plain, Slotted):
+            shared = kind(self.client, "subclass")
+            with shared as lock:
+                shared.calls, lock.note = 0, "written"
+                self.assertIsInstance(lock, kind)
+                self.assertIs(lock.__class__, kind)
+                self.assertTrue(in_thread(lock.count))
+            with shared as other:
+                self.assertFalse(lock.count())
+            self.assertEqual((shared.calls, shared.note), (2, "written"))
+            del lock.note
+            self.assertFalse(hasattr(shared, "note"))
+            self.assertEqual(len({shared, lock, other}), 1)
+            self.assertFalse(lock != shared or lock == kind(self.client, "subclass"))
+
+    def test_the_hooks_of_a_subclass_run_only_for_the_lock_itself(self):
+        class Hooked(redlock.Lock):
+            def __init_subclass__(cls):
+                calls.append("subclass")
+
+            def __del__(self):
+                calls.append("del")
+
+        calls = []
+        with Hooked(self.client, "hooks"):
+            self.assertEqual(calls, [])
+        self.assertEqual(calls, ["del"])
+
+    def test_it_keeps_its_lock_alive(self):
+        with self.client.lock("collected") as lock:
+            pass
+        gc.collect()
+        self.assertTrue(lock.acquire())
+
+    def test_it_is_freed_without_the_garbage_collector(self):
+        gc.disable()
+        self.addCleanup(gc.enable)
+        lock, earlier = self.client.lock("freed"), []
+        for _ in range(3):
+            earlier.append(weakref.ref(lock))
+            with lock as lock:
+                pass
+        del lock
+        self.assertEqual([each() for each in earlier], [None] * 3)
+
+
+class Tasks(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        self.client = redlock.asyncio.Client(URLS, ttl=60, node_timeout=5)
+        self.addAsyncCleanup(self.client.close)
+
+    async def test_canceled_work_does_not_see_the_next_lease(self):
+        async def request():
+            async with shared as lock:
+                await bound.put(lock)
+                await asyncio.Event().wait()
+
+        shared, bound = self.client.lock("canceled", fence=True), asyncio.Queue()
+        first = asyncio.create_task(request())
+        late = await bound.get()
+        first.cancel()
+        async with shared as lock:
+            self.assertEqual(in_thread(lease, late), NO_LEASE)
+            self.assertEqual(in_thread(lease, lock), lease(shared))
+            await late.lost()
+            for call in (late.extend(), late.release(), late.while_held(asyncio.sleep(0))):
+                with self.assertRaises(redlock.Lost):
+                    await call
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
