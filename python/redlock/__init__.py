@@ -156,16 +156,6 @@ class Lock(BaseLock):
             self._drop(trouble, use or self._to_end(_block), self._keep)
             raise
 
-    def _drop(self, trouble: BaseException, use: Optional[Use], keep: bool = False) -> None:
-        """Ctrl-C can come at any moment, also when the lock has just been acquired."""
-        if use is not None and not isinstance(trouble, Error):
-            mutex, use.in_block = use.mutex, False
-            if mutex is not None:
-                if keep:
-                    mutex.leave()
-                mutex.abandon()
-            self._uses.end(use)
-
 
 class Client(BaseClient[Lock]):
     __doc__ = BaseClient.__doc__

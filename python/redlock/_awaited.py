@@ -111,14 +111,24 @@ class AwaitedLock(BaseLock):
 
     async def __aenter__(self: Self) -> Self:
         use = Use(True, Block.entered_from(sys._getframe().f_back))
-        await self._take(self._wait, use)
-        return self._view_of(use)
+        try:
+            await self._take(self._wait, use)
+            return self._view_of(use)
+        except BaseException as trouble:
+            self._drop(trouble, use)
+            raise
 
     @ends_its_block
     async def __aexit__(
         self, kind: Optional[Type[BaseException]], *exception: Any, _block: Optional[Block] = None
     ) -> None:
-        await self._exit(self._to_end(_block), kind, exception[0] if exception else None)
+        use = None
+        try:
+            use = self._to_end(_block)
+            await self._exit(use, kind, exception[0] if exception else None)
+        except BaseException as trouble:
+            self._drop(trouble, use or self._to_end(_block), self._keep)
+            raise
 
 
 class AwaitedClient(BaseClient[Kind]):

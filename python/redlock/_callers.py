@@ -7,6 +7,7 @@ end its block on another one, and asyncio.wait_for() runs a call in a task of it
 from __future__ import annotations
 
 import contextvars
+import dis
 import functools
 import sys
 import threading
@@ -45,6 +46,9 @@ class _Function(functools.partial):  # type: ignore[type-arg]
 
 _looked_up = threading.local()
 
+# The instructions with which the versions of Python look up the exit method for a `with` statement.
+_WITH = {"SETUP_WITH", "BEFORE_WITH", "BEFORE_ASYNC_WITH", "LOAD_SPECIAL"}
+
 
 class Block:
     """Connects one call of __enter__() with its __exit__().
@@ -66,9 +70,49 @@ class Block:
         return block if block and block._place == (id(frame), frame and frame.f_code) else None
 
 
+class _Statement(Block):
+    """The block of a `with` statement. A signal handler can raise an exception before the first
+    line of the exit method, so the lease also ends when the statement drops that method.
+
+    Other blocks are not watched: a program may drop an ExitStack in order to keep the lock."""
+
+    def exit_method(self, method: Callable[..., Any], lock: Any) -> Any:
+        self._method, self._lock = method, lock
+        return self._watch(self._exit)
+
+    def _exit(self, *exception: Any) -> Any:
+        coroutine = self._method(self._lock, *exception, _block=self)
+        if coroutine is not None:  # `async with` drops the method, and then awaits this.
+            return self._watch(coroutine)
+        del self._watcher
+        return None
+
+    def _watch(self, pending: object) -> Any:
+        """A finalizer of the block would run too late, because a traceback keeps the block."""
+        dropped = functools.partial(_Statement._dropped, weakref.ref(self))
+        self._watcher = weakref.ref(pending, dropped)
+        return pending
+
+    @staticmethod
+    def _dropped(reference: weakref.ref[_Statement], _: object) -> None:
+        block = reference()
+        if block is not None and block.use is not None and block.use.in_block:
+            block._lock._drop(None, block.use, block._lock._keep)
+
+
+def _is_at_with(frame: FrameType) -> bool:
+    code, at = frame.f_code.co_code, frame.f_lasti
+    while code[at] == dis.EXTENDED_ARG:  # Before Python 3.11, a long block starts with these.
+        at += 2
+    return dis.opname[code[at]] in _WITH
+
+
 class _Exit(_Function):
     def __get__(self, lock: object, kind: object = None) -> Any:
-        method = _Function(self.func, _block=Block(sys._getframe().f_back))
+        frame = sys._getframe().f_back
+        if lock is not None and frame is not None and _is_at_with(frame):
+            return _Statement(frame).exit_method(self.func, lock)
+        method = _Function(self.func, _block=Block(frame))
         method.__doc__ = self.func.__doc__
         return method if lock is None else MethodType(method, lock)
 

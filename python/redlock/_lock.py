@@ -469,6 +469,16 @@ class BaseLock(Unsent, Viewable):
             if isinstance(error, BaseException) and type(trouble) is Lost:
                 add_context(error, trouble.with_traceback(None))
 
+    def _drop(self, trouble: object, use: Optional[Use], keep: bool = False) -> None:
+        """Ctrl-C can come at any moment, also when the lock has just been acquired."""
+        if use is not None and not isinstance(trouble, Error):
+            mutex, use.in_block = use.mutex, False
+            if mutex is not None:
+                if keep:
+                    mutex.leave()
+                mutex.abandon()
+            self._uses.end(use)
+
     # Methods that ask no server.
 
     def leave(self) -> None:

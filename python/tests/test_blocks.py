@@ -2,7 +2,9 @@
 
 import asyncio
 import concurrent.futures
+import contextlib
 import gc
+import sys
 import unittest
 import weakref
 from unittest import mock
@@ -21,6 +23,24 @@ def lease(lock):
 def in_thread(call, *arguments):
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         return pool.submit(call, *arguments).result()
+
+
+@contextlib.contextmanager
+def time_limit_at(function):
+    """Raise on entry to the function, as a signal handler can. Keeps the exception's traceback."""
+
+    def trace(frame, *_):
+        if frame.f_code.co_name == function:
+            raise error
+
+    error, before = TimeoutError(), sys.gettrace()
+    sys.settrace(trace)
+    try:
+        with contextlib.suppress(TimeoutError):
+            yield error
+    finally:
+        sys.settrace(before)
+    assert error.__traceback__ is not None
 
 
 class Threads(unittest.TestCase):
@@ -143,6 +163,22 @@ class Threads(unittest.TestCase):
         del lock
         self.assertEqual([each() for each in earlier], [None] * 3)
 
+    def test_a_time_limit_at_the_end_of_a_block_ends_its_lease(self):
+        for keep in (False, True):
+            lock = self.client.lock(f"time limit {keep}", renew=True, keep=keep)
+            with time_limit_at("__exit__"), lock:
+                pass
+            self.assertFalse(lock.held)
+        self.assertTrue(self.client.lock("time limit False").acquire(timeout=30))
+        self.assertIsNotNone(self.client.peek("time limit True"))
+
+    def test_a_dropped_exit_stack_keeps_its_lease(self):
+        with contextlib.ExitStack() as stack:
+            lock = stack.enter_context(self.client.lock("popped"))
+            stack.pop_all()
+        gc.collect()
+        lock.release()
+
 
 class Tasks(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
@@ -166,6 +202,15 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
             for call in (late.extend(), late.release(), late.while_held(asyncio.sleep(0))):
                 with self.assertRaises(redlock.Lost):
                     await call
+
+    async def test_a_time_limit_at_either_end_of_a_block_ends_its_lease(self):
+        for function in ("__aexit__", "_exit", "_release", "_view_of"):
+            lock = self.client.lock(function, renew=True)
+            with time_limit_at(function):
+                async with lock:
+                    pass
+            self.assertFalse(lock.held, function)
+            self.assertTrue(await lock.acquire(timeout=30))
 
 
 if __name__ == "__main__":

@@ -87,9 +87,6 @@ class Threads(unittest.TestCase):
     def test_an_exception_at_any_moment_leaves_nothing_held(self):
         """Python looks for Ctrl-C when a function begins, and when it has returned."""
         places, left = 0, []
-        # Python does not look between __enter__() and the block. Nothing can be done about the
-        # first moment of __exit__().
-        others_business = {("__enter__", "return"), ("__exit__", "call")}
         with redlock.Client(URLS) as others, warnings.catch_warnings():
             warnings.simplefilter("ignore")  # Coroutines that never begin.
             while places < 1000:
@@ -98,7 +95,7 @@ class Threads(unittest.TestCase):
                 place = interrupt(places, use, self.client.lock(name, renew=True))
                 if place is None:
                     break
-                if place not in others_business and not others.lock(name).acquire(timeout=15):
+                if not others.lock(name).acquire(timeout=15):
                     left.append(place)
         self.assertGreater(places, 20)
         self.assertEqual(left, [])
