@@ -8,6 +8,7 @@ python_tests = {
 	'test_callbacks': '24140',
 	'test_sharing': '24160',
 	'test_blocks': '24170',
+	'test_decorator': '24150',
 	'test_notifications': '24180',
 	'test_notifications_asyncio': '24200',
 	'test_trio': '24220',

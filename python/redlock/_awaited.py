@@ -58,6 +58,7 @@ class Ending(Operation):
 
 class AwaitedLock(BaseLock):
     __doc__ = BaseLock.__doc__
+    _is_awaited = True
 
     @for_its_caller
     @described_as(Lock.acquire)

@@ -9,11 +9,12 @@ import contextlib
 import ctypes
 import weakref
 from typing import TYPE_CHECKING, Any, Awaitable, Callable, Dict, Iterable, List, NoReturn, Optional
-from typing import Sequence, Set
+from typing import Sequence, Set, TypeVar, cast
 
 from . import _errors
 from . import _library as lib
 from ._callers import Block
+from ._decorator import decorate
 from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
 from ._forks import notice_fork
 from ._mutex import Mutex, OpenClient
@@ -26,6 +27,8 @@ from ._views import Viewable
 if TYPE_CHECKING:
     from ._callers import Who
     from ._client import BaseClient
+
+Function = TypeVar("Function", bound=Callable[..., Any])
 
 _DEFAULTS = lib.LockOptions()
 lib.lock_options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
@@ -62,7 +65,8 @@ class BaseLock(Unsent, Viewable):
 
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
     (`async with` in an event loop), or call acquire() and release(). Entering the block raises Held
-    if the wait times out, and leaving it raises Lost if the lease has expired or been lost.
+    if the wait times out, and leaving it raises Lost if the lease has expired or been lost. As a
+    decorator, as in @client.lock("report"), it runs each call of a function in such a block.
 
     Prefer one Lock object per use. However, threads and tasks can share one, unless it has the
     `token` option. Each acquire() call and each `with` block gets its own lease, and a block always
@@ -89,6 +93,7 @@ class BaseLock(Unsent, Viewable):
     """
 
     _host: Host  # What the lock is used by: threads, or event loops of one kind.
+    _is_awaited = False
 
     def __init__(
         self,
@@ -154,10 +159,32 @@ class BaseLock(Unsent, Viewable):
             self._token = ctypes.create_string_buffer(to_bytes("token", token))
             options.token, options.token_len = ctypes.addressof(self._token), len(self._token) - 1
         self._options, self._own_token = options, token is not None
+        self._start_unused()
+
+    def _start_unused(self) -> None:
         self._allow_views()
         self._uses, self._has_warned = Uses(), False
         self._acts_for: Dict[Who, Sequence[Who]] = {}  # See for_its_caller().
-        self._unused: List[Mutex] = [self._new_mutex(client._open_client())]
+        self._unused: List[Mutex] = [self._new_mutex(self._client._open_client())]
+
+    def _copy(self) -> BaseLock:
+        """Another lock object with the same names and options."""
+        copy = self._detached()
+        copy._start_unused()
+        return copy
+
+    def __call__(self, *function: Function, **keywords: Any) -> Function:
+        """Decorate a function, so that each call runs in a `with` block on a copy of this lock.
+
+        Use a redlock.Client for a plain function, and a client of redlock.asyncio or redlock.trio
+        for an async function. Generator functions and the `token` option are refused.
+        """
+        mixin = getattr(super(), "__call__", None)  # Such as contextlib.ContextDecorator.
+        if mixin is not None:
+            return cast(Function, mixin(*function, **keywords))
+        if not (function or keywords):  # A Django template calls the lock in {{ lock.held }}.
+            return cast(Function, self)
+        return cast(Function, decorate(self, self._is_awaited, *function, **keywords))
 
     # Mutexes.
 

@@ -29,6 +29,7 @@ class Viewable:
     # Each lock has its own table, by the id() of the view. A slot would be simpler, but then a
     # subclass could not have another base class with slots.
     _views: Dict[int, View] = {}
+    _copied_from: Any = None  # The lock of which this one is a copy.
 
     def _allow_views(self) -> None:
         """Python 3.13 stores attributes inside the object, and its garbage collector can clear them
@@ -41,13 +42,20 @@ class Viewable:
     def _view_of(self: Self, use: Use) -> Self:
         lock = _original(self)
         try:
-            view: Self = object.__new__(_view_class(type(lock)))
+            view: Self = object.__new__(_view_class(lock.__class__))
         except TypeError:  # The class also derives from a built-in type, whose state is hidden.
             return self
         object.__setattr__(view, "__dict__", lock.__dict__)
         cleanup = weakref.ref(view, functools.partial(self._views.pop, id(view)))
         self._views[id(view)] = View(lock, use, object(), cleanup)
         return view
+
+    def _detached(self: Self) -> Self:
+        """A shallow copy. It does not call __init__(), whose arguments a subclass may change."""
+        lock = _original(self)
+        copy: Self = object.__new__(_view_class(lock.__class__))
+        vars(copy).update(vars(lock), _copied_from=_slot_owner(lock))
+        return copy
 
     def __eq__(self, other: object) -> bool:
         return super(Viewable, _original(self)).__eq__(_original(other))
@@ -59,6 +67,10 @@ class Viewable:
 def _original(lock: Any) -> Any:
     view = lock._views.get(id(lock)) if issubclass(type(lock), Viewable) else None
     return lock if view is None else view.lock
+
+
+def _slot_owner(lock: Any) -> Any:
+    return _original(lock) if lock._copied_from is None else lock._copied_from
 
 
 class _Alias:
@@ -73,9 +85,9 @@ class _Alias:
 
 def _forwarded(name: str) -> property:
     return property(
-        lambda view: object.__getattribute__(_original(view), name),
-        lambda view, value: object.__setattr__(_original(view), name, value),
-        lambda view: object.__delattr__(_original(view), name),
+        lambda view: object.__getattribute__(_slot_owner(view), name),
+        lambda view, value: object.__setattr__(_slot_owner(view), name, value),
+        lambda view: object.__delattr__(_slot_owner(view), name),
     )
 
 

@@ -29,6 +29,12 @@ def in_trio(test):
 
 class Trio(unittest.TestCase):
     @in_trio
+    async def test_a_lock_decorates_an_async_function(self, client):
+        peek = client.lock("trio decorator", wait=30, ttl=60)(client.peek)
+        for _ in range(2):
+            self.assertIsNotNone(await peek("trio decorator"))
+
+    @in_trio
     async def test_a_block_binds_its_own_lease(self, client):
         shared = client.lock("trio blocks", ttl=60, permits=2)
         async with shared as late:

@@ -38,3 +38,17 @@ async def tasks() -> None:
     lock.release()  # Value of type "Coroutine[Any, Any, None]" must be used
     one: str = await lock.acquire()  # Incompatible types in assignment
     print(one)
+
+
+@client.lock("a")
+def double(number: int) -> int:
+    return 2 * number
+
+
+@redlock.asyncio.Client().lock("a")
+async def negate(number: int) -> int:
+    return -number
+
+
+double("1")  # Argument 1 to "double"
+negate(1)  # Value of type "Coroutine[Any, Any, int]" must be used
