@@ -9,6 +9,7 @@
 #include "../client/client.h"
 #include "../client/explain.h"
 #include "../client/report.h"
+#include "../client/set_nodes.h"
 #include "../lock/lock.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
@@ -268,6 +269,9 @@ static void run_why(struct rlk_call *call)
 	int status = rlk_wait_why(lock, &report);
 
 	set_error(operation, status, status == REDLOCK_EINVAL ? NULL : &report);
+	if (status == REDLOCK_ENOQUORUM) { /* The warning about it would wait for a completion. */
+		rlk_set_nodes_advise(rlk_blocking_client(call->client), operation->error);
+	}
 	rlk_call_done(call, status);
 }
 

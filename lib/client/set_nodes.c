@@ -132,6 +132,15 @@ static void warn_if_stuck(struct redlock_client *client, struct call *call)
 	}
 }
 
+void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_error *error)
+{
+	const struct rlk_change *change = client->cluster.changes;
+
+	if (error != NULL && change != NULL && needs_lost_nodes(&client->cluster, change)) {
+		rlk_error(error, error->status, "%s; " RLK_RESTART_ADVICE, error->text);
+	}
+}
+
 bool rlk_set_nodes_check(struct redlock_client *client)
 {
 	bool ended = rlk_changes_look(&client->cluster, rlk_client_refusal(client));

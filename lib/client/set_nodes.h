@@ -16,5 +16,8 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 /* Like redlock_client_set_nodes(), with the nodes and the credentials files of @settings. */
 int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_settings *settings,
 		     redlock_quorum_cb cb, void *data, struct redlock_error *error);
+/* If a pending change needs old nodes that cannot vote, add the remedy to @error, which may be
+ * NULL. */
+void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_error *error);
 
 #endif

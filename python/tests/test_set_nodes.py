@@ -32,6 +32,19 @@ class Threads(Servers):
         with self.assertRaisesRegex(redlock.Error, why):
             self.open(self.old).set_nodes(5)
 
+    def test_a_lock_that_waits_for_servers_that_are_gone_advises_a_restart(self):
+        def on_waiting(lock, why):
+            if "restart this process" in str(why):
+                lock.cancel()
+
+        for server in self.servers[:OLD]:
+            server.end()
+        client = self.open(self.old)
+        with self.assertRaises(redlock.NoQuorum):
+            client.set_nodes(self.both, timeout=0)
+        with self.assertRaises(redlock.Cancelled):
+            client.lock("standby", wait=10, on_waiting=on_waiting).acquire()
+
     def test_a_forked_child_asks_the_new_servers_for_the_same_keys(self):
         """Also if only its servers, or only its other options, are those of this machine."""
         settings = os.environ["TEST_DIR"] + "/nodes.conf"
