@@ -70,14 +70,19 @@ class _Reader(Completions):
                 threading.Thread(target=self.run, name="redlock", daemon=True).start()
                 self.runs = True
 
+    def has_work(self) -> bool:
+        # A new thread avoids the guard, so that it is asleep when begin() returns. A fork that
+        # skips Python's hooks breaks the child's GIL if a thread is waiting for it.
+        if self.operations:
+            return True
+        with self.guard:
+            self.runs = bool(self.operations)
+            return self.runs
+
     def run(self) -> None:
         pause = 1 if _is_green() else 3600  # Threads report by themselves.
         report_s = time.monotonic() + pause
-        while True:
-            with self.guard:
-                if not self.operations:
-                    self.runs = False
-                    return
+        while self.has_work():
             _is_readable(self.fd, max(0, report_s - time.monotonic()))
             self.take()
             if time.monotonic() >= report_s:

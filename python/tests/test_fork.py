@@ -179,7 +179,6 @@ asyncio.run(main())
         self.check("""
 import ctypes
 lock.acquire()
-time.sleep(0.5)  # Python itself hangs after such a fork if a thread was waiting for the GIL.
 child = ctypes.PyDLL(None).fork()
 if child == 0:
     told = threading.Event()
