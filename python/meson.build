@@ -16,6 +16,7 @@ python_tests = {
 	'test_wrong_options': '24260',
 	'test_waits': '24280',
 	'test_fork': '24320',
+	'test_late_children': '24330',
 	'test_drain': '24660',
 	'test_set_nodes': '24680',
 	'test_exit': '24340',
@@ -35,7 +36,7 @@ python_tests = {
 }
 
 if have_tls and find_program('openssl', required: false).found()
-	python_tests += {'test_tls': '24270'}
+	python_tests += {'test_tls': '24270', 'test_tls_fork': '24350'}
 endif
 
 # The same package in the frameworks that the system has: port, test, the modules that it needs.

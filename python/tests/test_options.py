@@ -4,7 +4,7 @@ import pickle
 import unittest
 
 import redlock
-from support import URLS, play
+from support import URLS, play, start_server
 
 
 class Locks(unittest.TestCase):
@@ -30,6 +30,13 @@ class Locks(unittest.TestCase):
             self.assertEqual(owner.token, lock.token)
             self.assertTrue(0 < owner.remaining <= 30)
             self.assertNotIn(lock.token.decode(), repr(owner))
+
+    def test_peek_truncates_a_long_token_of_another_library(self):
+        server = start_server("long")
+        self.addCleanup(server.end)
+        server.ask("SET", "long", "x" * 1000)
+        with redlock.Client(server.url, restart_guard=False, node_timeout=3) as client:
+            self.assertEqual(client.peek("long").token, b"x" * 64)
 
     def test_errors_name_the_lock_once(self):
         for name, shown in {

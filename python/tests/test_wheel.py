@@ -71,7 +71,7 @@ class OpenSSL(unittest.TestCase):
                 self.assertEqual(loaded, copies)
 
     def test_without_it_plain_locks_work_and_the_error_says_what_to_install(self):
-        for name in ("libssl.so.3", "libssl.so.1.1"):
+        for name in ("libssl.so.4", "libssl.so.3", "libssl.so.1.1"):
             (self.dir / name).touch()  # The loader gives up at an empty file.
         text = f"""
 try:
