@@ -38,7 +38,7 @@ The startup delay
     max_ttl.
 
 TLS
-    The client uses TLS for servers with a rediss:// URL, which requires OpenSSL 1.1.1 or 3. The
+    The client uses TLS for servers with a rediss:// URL, which requires OpenSSL 1.1.1, 3 or 4. The
     wheels do not include OpenSSL. They load the libssl that Python's ssl module uses, or else the
     system's.
 
