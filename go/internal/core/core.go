@@ -12717,67 +12717,6 @@ func (m *Module) _rlk_wait_end(v0 int32) {
 		m._rlk_timer_stop(t1+i32(368), v1)
 	}
 }
-func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
-	var v1, v2, v3 int32
-	var v4 int64
-	v1 = v0 + i32(272)
-	t0 := m._rlk_client_refusal(v0)
-	t1 := m._rlk_changes_look(v1, t0)
-	v2 = t1
-	mem := m.memory
-	{
-		t2 := int32(load32(mem, uint32(v0+i32(464))))
-		v3 = t2
-		if v3 == 0 {
-			goto l0
-		}
-		t3 := int32(load32(mem, uint32(v0+i32(276))))
-		t4 := int32(load32(mem, uint64(uint32(v0))+272))
-		t5 := int32(load32(mem, uint32(t4)))
-		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
-		mem = m.memory
-		v4 = t6
-		{
-			t7 := int64(load64(mem, uint64(uint32(v3))+56))
-			if t7 == 0 {
-				goto l1
-			}
-			t8 := m._needs_lost_nodes(v1, v3)
-			mem = m.memory
-			if t8 != 0 {
-				goto l2
-			}
-		}
-	l1:
-		store64(mem, uint64(uint32(v3))+56, uint64(v4+i64(3000000)))
-		return v2
-	l2:
-		t9 := int64(load64(mem, uint64(uint32(v3))+56))
-		if uint64(v4) < uint64(t9) {
-			goto l0
-		}
-		v4 = i64(-0x340d631b7bdddcdb)
-		v3 = i32(-156)
-	l4:
-		{
-			t10 := int64(mem[uint32(v3+i32(53292))])
-			v4 = (v4 ^ t10) * i64(0x100000001b3)
-			if v3 == 0 {
-				goto l3
-			}
-			t11 := int64(mem[uint32(v3+i32(53293))])
-			t12 := int64(mem[uint32(v3+i32(53294))])
-			t13 := int64(mem[uint32(v3+i32(53295))])
-			v4 = (((v4^t11)*i64(0x100000001b3)^t12)*i64(0x100000001b3) ^ t13) * i64(0x100000001b3)
-			v3 = v3 + i32(4)
-			goto l4
-		}
-	l3:
-		m._rlk_warn_once(v0+i32(46144), v4|i64(1), i32(53136), i32(157))
-	}
-l0:
-	return v2
-}
 func (m *Module) _needs_lost_nodes(v0, v1 int32) int32 {
 	var v2 int64
 	var v3, v4, v5 int32
@@ -12852,6 +12791,67 @@ l1:
 	}
 l3:
 	return v4
+}
+func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
+	var v1, v2, v3 int32
+	var v4 int64
+	v1 = v0 + i32(272)
+	t0 := m._rlk_client_refusal(v0)
+	t1 := m._rlk_changes_look(v1, t0)
+	v2 = t1
+	mem := m.memory
+	{
+		t2 := int32(load32(mem, uint32(v0+i32(464))))
+		v3 = t2
+		if v3 == 0 {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint32(v0+i32(276))))
+		t4 := int32(load32(mem, uint64(uint32(v0))+272))
+		t5 := int32(load32(mem, uint32(t4)))
+		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+		mem = m.memory
+		v4 = t6
+		{
+			t7 := int64(load64(mem, uint64(uint32(v3))+56))
+			if t7 == 0 {
+				goto l1
+			}
+			t8 := m._needs_lost_nodes(v1, v3)
+			mem = m.memory
+			if t8 != 0 {
+				goto l2
+			}
+		}
+	l1:
+		store64(mem, uint64(uint32(v3))+56, uint64(v4+i64(3000000)))
+		return v2
+	l2:
+		t9 := int64(load64(mem, uint64(uint32(v3))+56))
+		if uint64(v4) < uint64(t9) {
+			goto l0
+		}
+		v4 = i64(-0x340d631b7bdddcdb)
+		v3 = i32(-156)
+	l4:
+		{
+			t10 := int64(mem[uint32(v3+i32(53292))])
+			v4 = (v4 ^ t10) * i64(0x100000001b3)
+			if v3 == 0 {
+				goto l3
+			}
+			t11 := int64(mem[uint32(v3+i32(53293))])
+			t12 := int64(mem[uint32(v3+i32(53294))])
+			t13 := int64(mem[uint32(v3+i32(53295))])
+			v4 = (((v4^t11)*i64(0x100000001b3)^t12)*i64(0x100000001b3) ^ t13) * i64(0x100000001b3)
+			v3 = v3 + i32(4)
+			goto l4
+		}
+	l3:
+		m._rlk_warn_once(v0+i32(46144), v4|i64(1), i32(53136), i32(157))
+	}
+l0:
+	return v2
 }
 func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 	var v3, v4, v5 int32
