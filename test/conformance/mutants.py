@@ -38,4 +38,4 @@ def passes(copy, language, topic, scenario):
 
 
 if __name__ == "__main__":
-    main(__doc__, HERE / "mutants", passes)
+    main(__doc__, HERE / "mutants", passes, "-Dbindings=enabled")

@@ -39,9 +39,8 @@ needs = {
 }
 
 foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
-    'commands_vs_sim',
-    'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers', 'early_votes',
-    'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
+    'commands_vs_sim', 'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers',
+    'early_votes', 'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
     'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',

@@ -27,7 +27,7 @@ def do(*command, cwd):
 class Copy:
     """The sources, with what is not under version control yet, and a build directory."""
 
-    def __init__(self, room):
+    def __init__(self, room, options):
         self.tree = room / "tree"
         self.build = room / "build"
         top = str(ROOT)
@@ -41,7 +41,7 @@ class Copy:
         )
         # The WebAssembly module is built from these sources of hiredis.
         (self.tree / "build-hiredis").symlink_to(ROOT / "build-hiredis")
-        do("meson", "setup", self.build, self.tree, cwd=room)
+        do("meson", "setup", self.build, self.tree, *options, cwd=room)
 
     def apply(self, patch, *options):
         do("patch", "-p1", "--batch", *options, "-i", patch, cwd=self.tree)
@@ -59,16 +59,17 @@ class Copy:
         return done.returncode == 0
 
 
-def main(usage, patches, passes):
+def main(usage, patches, passes, *options):
     """Run the patches of the folder @patches that the command line names, or all of them.
-    passes(copy, *words) runs the test that the words of a patch's second line name."""
+    passes(copy, *words) runs the test that the words of a patch's second line name.
+    @options are for `meson setup`."""
     if len(sys.argv) < 2:
         sys.exit(usage)
     names = sys.argv[2:] or sorted(patch.stem for patch in patches.glob("*.patch"))
     sound, survivors = {}, 0
     build = pathlib.Path(sys.argv[1]).resolve()
     with tempfile.TemporaryDirectory(prefix="mutants.", dir=build) as room:
-        copy = Copy(pathlib.Path(room))
+        copy = Copy(pathlib.Path(room), options)
         for name in names:
             patch = patches / f"{name}.patch"
             breakage, test = patch.read_text(encoding="utf-8").split("\n")[:2]
