@@ -3,8 +3,8 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "suite.h"
 #include "system/fork_gate.h"
@@ -82,21 +82,13 @@ static void *hang_in_lookup(void *unused)
 	return unused;
 }
 
-static double now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
-}
-
 TEST(a_fork_waits_for_a_lookup_but_not_forever)
 {
-	double start_ms = now_ms();
+	uint64_t start_ns = uv_hrtime();
 	pthread_t thread = start_inside(hang_in_lookup);
 
 	ck_assert(fork_interrupts());
-	ck_assert_double_ge(now_ms() - start_ms, 249);
+	ck_assert_uint_ge((uv_hrtime() - start_ns) / 1000000, 249);
 	may_leave = true;
 	pthread_join(thread, NULL);
 }
