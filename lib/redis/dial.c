@@ -179,8 +179,7 @@ void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tl
 		      struct rlk_node_error *why)
 {
 	if (ac != NULL && rlk_tls_waits(tls)) {
-		rlk_node_error_set(why, REDLOCK_NODE_ERROR_NO_TLS,
-				   "TLS: no answer to the handshake: perhaps " RLK_PHRASE_NO_TLS);
+		rlk_node_error_set(why, REDLOCK_NODE_ERROR_NO_TLS, RLK_PHRASE_NO_HANDSHAKE);
 	} else {
 		rlk_node_error_set(why, REDLOCK_NODE_ERROR_NO_ANSWER,
 				   RLK_PHRASE_NO_ANSWER " while connecting");

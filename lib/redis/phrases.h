@@ -26,6 +26,7 @@
 #define RLK_PHRASE_UNEXPECTED "unexpected reply"
 #define RLK_PHRASE_RESOLVE "cannot resolve"
 #define RLK_PHRASE_NO_TLS "no TLS on that port"
+#define RLK_PHRASE_NO_HANDSHAKE "TLS: no answer to the handshake: perhaps " RLK_PHRASE_NO_TLS
 #define RLK_PHRASE_TLS_VERSION "no TLS 1.2"
 #define RLK_PHRASE_CLIENT_CERT "certificate (tls_cert_file)"
 #define RLK_PHRASE_CERT_NAME "certificate is for"
