@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -36,6 +37,10 @@ type socket struct {
 	err       error // No more bytes will come.
 	listed    bool  // In engine.arrived.
 	taken     int   // How many of the bytes TLS may read before the next take().
+
+	// Of the handshake.
+	asked   atomic.Bool // The server has asked for a client certificate, and there is none.
+	secured atomic.Bool // It has succeeded.
 
 	// Of the engine.
 	unread  []byte
@@ -156,8 +161,7 @@ func (s *socket) take() {
 	s.taken = len(s.bytes)
 	s.guard.Unlock()
 	if s.shaking && shaken {
-		s.shaking = false
-		s.fault = err
+		s.shaking = false // If the handshake has failed, decrypt gets its error.
 		s.say(s.unsaid)
 		s.unsaid = nil
 	}
@@ -242,10 +246,22 @@ func (s *socket) end() {
 
 // secure: from now on, all bytes go through TLS.
 func (s *socket) secure(config *tls.Config) {
+	if config.GetClientCertificate == nil {
+		config.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			for i := range config.Certificates { // As package tls chooses.
+				if request.SupportsCertificate(&config.Certificates[i]) == nil {
+					return &config.Certificates[i], nil
+				}
+			}
+			s.asked.Store(true)
+			return &tls.Certificate{}, nil
+		}
+	}
 	s.tls = tls.Client(under{s.conn, s}, config)
 	s.shaking = true
 	go func() {
 		err := s.tls.HandshakeContext(s.ctx)
+		s.secured.Store(err == nil)
 		s.change(func() {
 			s.shaken = true
 			if err != nil {

@@ -176,15 +176,6 @@ func (e *engine) Xwrite(number, at, size int32) int32 {
 	return 0
 }
 
-func (e *engine) Xfault(number, why, size int32) int32 {
-	s := e.sockets[number]
-	if s.fault == nil {
-		return 0
-	}
-	e.put(s.faultWords(), why, size)
-	return 1
-}
-
 func (e *engine) Xclose(number int32) {
 	e.sockets[number].end()
 	e.sockets[number] = nil

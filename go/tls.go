@@ -3,9 +3,8 @@ package redlock
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
-	"io"
+	"regexp"
 	"strings"
 )
 
@@ -35,6 +34,8 @@ func (files *tlsFiles) load() (bool, error) {
 	return true, files.parse()
 }
 
+var encryptedPEM = regexp.MustCompile(`(?m)^(-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)`)
+
 func (files *tlsFiles) parse() error {
 	var authorities *x509.CertPool
 	if files.ca.path != "" {
@@ -45,6 +46,9 @@ func (files *tlsFiles) parse() error {
 	}
 	if files.cert.path != "" {
 		pair, err := tls.X509KeyPair(files.cert.text, files.key.text)
+		if err != nil && encryptedPEM.Match(files.key.text) {
+			return fmt.Errorf("TLSKeyFile: %s: encrypted with a passphrase, which is not supported", files.key.path)
+		}
 		if err != nil {
 			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert.path, files.key.path, wordsOf(err))
 		}
@@ -71,31 +75,4 @@ func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 		config.ServerName = strings.TrimSuffix(host, ".")
 	}
 	return config
-}
-
-// Parts of what TLS says, and what it means.
-var tlsFaults = []struct{ part, words string }{
-	{"certificate required", "the server asks for a client certificate: see Options.TLS"},
-	{"handshake failure", "the server asks for a client certificate: see Options.TLS"},
-	{"bad certificate", "the server does not accept the client certificate: see Options.TLS"},
-	{"unknown certificate authority", "the server does not accept the client certificate: see Options.TLS"},
-	{"does not look like a TLS handshake", "no TLS on that port"},
-}
-
-// faultWords says why the connection has ended.
-func (s *socket) faultWords() string {
-	words := wordsOf(s.fault)
-	if s.tls == nil || s.fault == io.EOF {
-		return words
-	}
-	var unknown x509.UnknownAuthorityError
-	if errors.As(s.fault, &unknown) {
-		return words + ": see Options.TLS"
-	}
-	for _, fault := range tlsFaults {
-		if strings.Contains(words, fault.part) {
-			return fault.words
-		}
-	}
-	return words
 }

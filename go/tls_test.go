@@ -92,7 +92,7 @@ func TestAServerIsTrustedByItsAuthority(t *testing.T) {
 	}
 	works(t, secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "stranger.crt"), TLSCAFile: fileOf(t, "ca.crt")}))
 	stranger := secure(t, only, "rediss://localhost", Options{TLS: trusting(t, "stranger.crt")})
-	says(t, stranger, "certificate signed by unknown authority: see Options.TLS")
+	says(t, stranger, "certificate is from an unknown CA")
 }
 
 func TestTheConfigurationMaySayWhatCounts(t *testing.T) {

@@ -111,8 +111,12 @@ class Machine {
       close: (fd) => sockets.close(fd),
       fault: (fd, at, size) => {
         const fault = sockets.faultOf(fd);
-        if (size > 0) this.put(fault ?? '', at, size);
-        return fault === undefined ? 0 : 1;
+        if (size > 0) this.put(fault?.text ?? '', at, size);
+        return fault?.errno ?? 0;
+      },
+      tlsFailure: (fd, at, size) => {
+        this.put(sockets.faultOf(fd)?.names?.join('\0') ?? '', at, size);
+        return sockets.tlsFailureOf(fd);
       },
       resolve: (name, id) => sockets.resolve(text(name), (addresses, why, exists) => {
         if (this.fault) return;

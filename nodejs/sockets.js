@@ -6,12 +6,17 @@ const { setImmediate } = require('./clock.js');
 const { askFor } = require('./credentials.js');
 const { wordsOf } = require('./errors.js');
 const { outside } = require('./outside.js');
-const { Tls, faultOf } = require('./tls.js');
+const { Tls, failureOf } = require('./tls.js');
 
 const { net } = builtins;
 
 const READABLE = 1, WRITABLE = 2; // As uv.h has them.
 const AGAIN = -6, FAILED = -29; // EAGAIN and EIO of WASI.
+// The numbers of WASI for the errors that the library tells apart.
+const ERRNOS = new Map(Object.entries({
+  EACCES: 2, ECONNREFUSED: 14, ECONNRESET: 15, EHOSTUNREACH: 23, EMFILE: 33, ENETUNREACH: 40, ENFILE: 41, ENOENT: 44, EPIPE: 64,
+}));
+const IN_HANDSHAKE = 0x200, ASKED = 0x400; // As lib/wasm/host.h has them.
 const KEEP_ALIVE_MS = 15000;
 const LINGER_MS = 5000; // How long a closed socket waits for a server that does not read.
 
@@ -106,7 +111,8 @@ class Sockets {
   #listen(it, socket) {
     socket.unref();
     socket.on('error', (error) => {
-      it.fault ??= it.isSecure ? faultOf(error) : wordsOf(error);
+      const errno = ERRNOS.get(error.code);
+      it.fault ??= { errno: errno ?? -FAILED, text: wordsOf(error), ...(it.isSecure && !errno && failureOf(error)) };
       this.#serve(it);
     });
     socket.on('end', () => {
@@ -192,8 +198,21 @@ class Sockets {
     it.isSecure = it.handshake = true;
     it.socket = outside(() => this.tls.connect(it.socket, host));
     this.#listen(it, it.socket);
-    it.socket.once('secureConnect', () => { it.handshake = false; });
+    // If a write is pending, a failed handshake is reported as EPROTO, without the code of OpenSSL.
+    it.socket.cork();
+    it.socket.once('keylog', () => { it.hasCipher = true; });
+    it.socket.once('secureConnect', () => {
+      it.handshake = false;
+      it.socket.uncork();
+    });
     it.socket.on('data', (chunk) => this.#take(it, chunk));
+  }
+
+  tlsFailureOf(fd) {
+    const { fault, handshake, hasCipher } = this.#sockets[fd];
+    // Node.js does not report a request for a certificate. But once the cipher is agreed, a server has little else to object to.
+    const asked = fault?.cause && hasCipher && !this.tls.hasCertificate;
+    return (fault?.cause ?? 0) | (handshake ? IN_HANDSHAKE : 0) | (asked ? ASKED : 0);
   }
 
   isInHandshake(fd) { return this.#sockets[fd]?.handshake ?? false; }

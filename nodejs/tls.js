@@ -1,5 +1,5 @@
 'use strict';
-// TLS by Node.js: certificates and keys from the options, and in what words a connection fails.
+// TLS by Node.js: certificates and keys from the options, and why a connection has failed.
 
 const { crypto: { X509Certificate, createPrivateKey }, net, tls } = require('./builtins.js');
 const { wordsOf } = require('./errors.js');
@@ -14,25 +14,45 @@ const OF_SOCKETS = [
 ];
 // A wrong type of these would show only when the client connects.
 const TYPES = { servername: 'string', checkServerIdentity: 'function', minDHSize: 'number' };
-// By what OpenSSL calls them.
-const FAULTS = [
-  [/certificate.required|handshake.failure/i, 'the server asks for a client certificate: see tlsCertFile'],
-  [/wrong.version.number|packet.length|record/i, 'no TLS on that port'],
-  [/unknown.ca|bad.certificate|alert.certificate/i, 'the server does not accept the client certificate: see tlsCertFile'],
-];
+// enum rlk_tls_cause of lib/redis/node_error.h.
+const OTHER = 1, NOT_SPOKEN = 2, VERSION = 3, WRONG_NAME = 4, UNKNOWN_CA = 5, SELF_SIGNED = 6, EXPIRED = 7, NOT_YET_VALID = 8;
+const ALERT = 0x100;
+const ALERTS = {
+  HANDSHAKE_FAILURE: 40, BAD_CERTIFICATE: 42, UNSUPPORTED_CERTIFICATE: 43, CERTIFICATE_REVOKED: 44, CERTIFICATE_EXPIRED: 45,
+  CERTIFICATE_UNKNOWN: 46, UNKNOWN_CA: 48, PROTOCOL_VERSION: 70, UNRECOGNIZED_NAME: 112, CERTIFICATE_REQUIRED: 116,
+};
+// The prefix in the code of an alert depends on the alert, and on the version of OpenSSL.
+const ALERT_PREFIXES = ['SSLV3_ALERT', 'SSL/TLS_ALERT', 'TLS_ALERT', 'TLSV1_ALERT', 'TLSV13_ALERT', 'TLSV1'];
+// By the code of the error.
+const CAUSES = new Map([
+  ['ERR_SSL_WRONG_VERSION_NUMBER', NOT_SPOKEN],
+  ['ERR_SSL_PACKET_LENGTH_TOO_LONG', NOT_SPOKEN],
+  ['ERR_SSL_UNSUPPORTED_PROTOCOL', VERSION],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', UNKNOWN_CA],
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', UNKNOWN_CA],
+  ['SELF_SIGNED_CERT_IN_CHAIN', UNKNOWN_CA],
+  ['CERT_SIGNATURE_FAILURE', UNKNOWN_CA],
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', SELF_SIGNED],
+  ['CERT_HAS_EXPIRED', EXPIRED],
+  ['CERT_NOT_YET_VALID', NOT_YET_VALID],
+  ...Object.entries(ALERTS).flatMap(([name, number]) => ALERT_PREFIXES.map((prefix) => [`ERR_SSL_${prefix}_${name}`, ALERT + number])),
+]);
+const ENCRYPTED_PEM = /^(-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)/m;
 
 const isKey = (text, passphrase) => {
   try {
     createPrivateKey({ key: text, passphrase });
     return undefined;
-  } catch (error) {
-    return error.code === 'ERR_MISSING_PASSPHRASE' ? 'the key is encrypted, but no passphrase was given' : 'no PEM private key in it';
+  } catch {
+    if (!ENCRYPTED_PEM.test(text)) return 'no PEM private key in it';
+    return `the key is encrypted, ${passphrase === undefined ? 'but no passphrase was given' : 'and the passphrase is wrong'}`;
   }
 };
 
 const isCertificate = (text) => {
   try {
-    return new X509Certificate(text) && undefined;
+    // X509Certificate also accepts DER, which a secure context ignores.
+    return new X509Certificate(text.includes('-----BEGIN ') ? text : '') && undefined;
   } catch {
     return 'no PEM certificate in it';
   }
@@ -85,6 +105,8 @@ class Tls {
     return ignored.join('; ') || undefined;
   }
 
+  get hasCertificate() { return Boolean(this.#last.cert ?? this.#last.pfx ?? this.#given.secureContext); }
+
   /** Adds the option and the path to what @action throws. */
   #forEachFile(action) {
     for (const [name, file] of Object.entries(this.#files)) {
@@ -125,14 +147,19 @@ class Tls {
   }
 }
 
-/** Why a connection with TLS has failed. */
-function faultOf(error) {
-  const text = `${error.reason ?? ''} ${error.code ?? ''}`;
-  if (error.code === 'UNABLE_TO_GET_ISSUER_CERT') {
-    return 'the intermediate CA is known, but its root certificate is missing: add it to tlsCaFile or tls.ca';
-  }
-  if (/SELF_SIGNED|UNABLE_TO/.test(error.code)) return `${error.message}: see tlsCaFile`;
-  return FAULTS.find(([pattern]) => pattern.test(text))?.[1] ?? error.reason ?? wordsOf(error);
+/** The hosts of a certificate. The common name counts only if there are no others. */
+function namesOf({ subjectaltname = '', subject }) {
+  const names = [...subjectaltname.matchAll(/(?:^|, )(?:DNS|IP Address):([^,]+)/g)].map(([, name]) => name);
+  return names.length > 0 ? names : [subject?.CN ?? []].flat();
 }
 
-module.exports = { Tls, faultOf };
+/** Why TLS has failed: `cause` and `names` as host_tls_failure() in lib/wasm/host.h needs them, and `text` for details. */
+function failureOf(error) {
+  if (error.code === 'ERR_TLS_CERT_ALTNAME_INVALID' && error.cert) return { cause: WRONG_NAME, names: [error.host, ...namesOf(error.cert)] };
+  if (error.code === 'UNABLE_TO_GET_ISSUER_CERT') {
+    return { cause: UNKNOWN_CA, text: 'the intermediate CA is known, but its root certificate is missing' };
+  }
+  return { cause: CAUSES.get(error.code) ?? OTHER, text: error.reason ?? wordsOf(error) };
+}
+
+module.exports = { Tls, failureOf };

@@ -4,12 +4,19 @@
  * that reads the library's own messages, and errors that the library reports never come here. */
 #include "error_from_text.h"
 
+#include <string.h>
+
 #include "../redis/node_error.h"
 #include "../redis/phrases.h"
 #include "../text/next_step.h"
 
+struct pattern {
+	const char *part; /* NULL ends a table. */
+	enum redlock_node_error code;
+};
+
 /* The first match counts, so special phrases come before general ones. */
-static const struct rlk_error_pattern ours[] = {
+static const struct pattern ours[] = {
 	/* The name of a lock, or a key format, may have any words in it. */
 	{RLK_PHRASE_IN_USE, REDLOCK_NODE_ERROR_OTHER},
 	{RLK_PHRASE_WRONG_SHARD, REDLOCK_NODE_ERROR_WRONG_SHARD},
@@ -35,24 +42,55 @@ static const struct rlk_error_pattern ours[] = {
 	{RLK_PHRASE_RESOLVE, REDLOCK_NODE_ERROR_RESOLVE},
 	{RLK_PHRASE_NO_TLS, REDLOCK_NODE_ERROR_NO_TLS},
 	{RLK_PHRASE_TLS_VERSION, REDLOCK_NODE_ERROR_TLS_VERSION},
-	{RLK_PHRASE_CLIENT_CERT, REDLOCK_NODE_ERROR_CLIENT_CERT},
+	{RLK_PHRASE_CERT_WANTED, REDLOCK_NODE_ERROR_CLIENT_CERT},
+	{RLK_PHRASE_CERT_REJECTED, REDLOCK_NODE_ERROR_CLIENT_CERT},
+	{RLK_PHRASE_CERT_NEEDS, REDLOCK_NODE_ERROR_CERT_NAME},
 	{RLK_PHRASE_CERT_NAME, REDLOCK_NODE_ERROR_CERT_NAME},
 	{RLK_PHRASE_UNKNOWN_CA, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
 	{RLK_PHRASE_SELF_SIGNED, REDLOCK_NODE_ERROR_CERT_AUTHORITY},
 	{RLK_PHRASE_SHORT_TTL, REDLOCK_NODE_ERROR_SHORT_TTL},
 	{RLK_PHRASE_NO_ANSWER, REDLOCK_NODE_ERROR_NO_ANSWER},
 	{RLK_PHRASE_CONNECTING, REDLOCK_NODE_ERROR_CONNECTING},
+	{NULL, REDLOCK_NODE_ERROR_OTHER},
 };
+
+/* These come after a server's reply, which may quote an error of the server's own system. Go and
+ * Node.js begin them with a small letter. */
+static const struct pattern of_system[] = {
+	{"Connection refused", REDLOCK_NODE_ERROR_REFUSED},
+	{"connection refused", REDLOCK_NODE_ERROR_REFUSED},
+	{"o such file", REDLOCK_NODE_ERROR_NO_SOCKET},
+	{"ermission denied", REDLOCK_NODE_ERROR_SOCKET_DENIED},
+	{"unreachable", REDLOCK_NODE_ERROR_NO_ROUTE},
+	{"o route to host", REDLOCK_NODE_ERROR_NO_ROUTE},
+	{"oo many open files", REDLOCK_NODE_ERROR_TOO_MANY_FILES},
+	{RLK_PHRASE_EXPIRED, REDLOCK_NODE_ERROR_CERT_EXPIRED},
+	{RLK_PHRASE_NOT_YET, REDLOCK_NODE_ERROR_CERT_NOT_YET},
+	{NULL, REDLOCK_NODE_ERROR_OTHER},
+};
+
+static enum redlock_node_error find(const struct pattern *pattern, const char *text)
+{
+	while (pattern->part != NULL && strstr(text, pattern->part) == NULL) {
+		pattern++;
+	}
+	return pattern->code;
+}
 
 enum redlock_node_error rlk_error_code_from_text(const char *text)
 {
-	const struct rlk_error_pattern *match;
+	enum redlock_node_error code;
+	const char *at;
 
 	if (text == NULL || text[0] == '\0') {
 		return REDLOCK_NODE_ERROR_NONE;
 	}
-	match = rlk_error_pattern_find(ours, sizeof ours / sizeof ours[0], text);
-	return match != NULL ? match->code : rlk_node_error_classify(text);
+	code = find(ours, text);
+	/* A server's reply may follow any colon. */
+	for (at = text; at != NULL && code == REDLOCK_NODE_ERROR_OTHER; at = strchr(at + 1, ':')) {
+		code = rlk_reply_code(at);
+	}
+	return code != REDLOCK_NODE_ERROR_OTHER ? code : find(of_system, text);
 }
 
 const char *redlock_next_step(const char *error)

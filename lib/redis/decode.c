@@ -4,6 +4,7 @@
  * and everything else is an error, which is never read as "not set". */
 #include <string.h>
 
+#include "node_error.h"
 #include "phrases.h"
 #include "wire.h"
 
@@ -235,20 +236,6 @@ static void decode_join(const redisReply *reply, struct rlk_answer *answer)
 	}
 }
 
-bool rlk_wire_is_error(const char *text, const char *code)
-{
-	size_t len = strlen(code);
-	const char *at;
-
-	for (at = text; (at = strstr(at, code)) != NULL; at += len) {
-		if ((at == text || at[-1] == '-' || at[-1] == ' ') &&
-		    (at[len] == ' ' || at[len] == '\0')) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* The key has another type, as the locks of some libraries do: another client holds it. */
 static bool is_wrong_type(const redisReply *reply)
 {
@@ -314,7 +301,7 @@ static void decode_native_extend(const struct rlk_command *command, const redisR
 static bool is_needless(const struct rlk_command *command, const redisReply *reply)
 {
 	return command->op == RLK_OP_RELEASE && reply->type == REDIS_REPLY_ERROR &&
-	       rlk_wire_is_error(reply->str, "NOPERM") && strstr(reply->str, "'eval'") != NULL;
+	       rlk_reply_denies(reply->str, "'eval'");
 }
 
 bool rlk_decode_native(const struct rlk_command *command, const redisReply *reply,

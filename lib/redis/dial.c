@@ -13,9 +13,11 @@
 
 /* ---- Connecting ------------------------------------------------------------------------------ */
 
-static void system_error(struct rlk_node_error *why, const char *text)
+/* hiredis keeps only the text of a failure to connect, but leaves its number in errno. */
+static void system_error(struct rlk_node_error *why, const redisAsyncContext *ac, int error)
 {
-	rlk_node_error_set(why, rlk_node_error_classify(text), "%s", text);
+	rlk_node_error_set(why, rlk_errno_code(error), "%s",
+			   ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(error));
 }
 
 static redisAsyncContext *begin(const struct rlk_link *link)
@@ -23,6 +25,7 @@ static redisAsyncContext *begin(const struct rlk_link *link)
 	const struct rlk_url *url = &link->url;
 
 	rlk_socket_prepare();
+	errno = 0;
 	return url->kind == RLK_URL_UNIX
 		       ? redisAsyncConnectUnix(url->path)
 		       : redisAsyncConnect(link->connecting.addresses[link->connecting.address - 1],
@@ -33,6 +36,7 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
 	redisAsyncContext *ac = begin(link);
+	int error = errno;
 
 	*tls = (struct rlk_tls_peer){0};
 	if (!rlk_hiredis_version_matches(ac, why->text, sizeof why->text)) {
@@ -43,7 +47,7 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 		return NULL;
 	}
 	if (ac != NULL && ac->err != 0) {
-		system_error(why, ac->errstr);
+		system_error(why, ac, error);
 		redisAsyncFree(ac);
 		return NULL;
 	}
@@ -84,7 +88,7 @@ bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int statu
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
 	if (status != REDIS_OK) {
-		system_error(why, ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(errno));
+		system_error(why, ac, errno);
 		return false;
 	}
 	if (link->url.kind != RLK_URL_TLS) {
@@ -152,27 +156,51 @@ bool rlk_dial_lacks_hello(const redisReply *reply)
 
 /* ---- Why a connection has ended -------------------------------------------------------------- */
 
-/* A server with TLS answers a plain HELLO by hanging up, or by an alert, which begins with 0x15. */
-static bool wants_tls(const struct rlk_link *link, const redisAsyncContext *ac)
+/* Guess why a server has ended a connection before its first reply, without giving a reason. */
+static const char *hint(const struct rlk_link *link, const redisAsyncContext *ac,
+			const struct rlk_tls_failure *tls)
 {
-	return link->url.kind == RLK_URL_TCP && !link->login.greeted &&
-	       (ac->c.err != REDIS_ERR_PROTOCOL || strstr(ac->c.errstr, "\\x15") != NULL);
+	const struct rlk_io_end *end = rlk_io_end(ac);
+	bool hung_up =
+		ac->c.err == REDIS_ERR_EOF || end->error == ECONNRESET || end->error == EPIPE;
+
+	if (hung_up && tls->asked && !link->login.greeted) {
+		return "; if it requires a client certificate, set tls-cert and tls-key";
+	}
+	if (hung_up && tls->in_handshake) {
+		return "; check whether the server has reached maxclients, or is down behind a "
+		       "proxy";
+	}
+	if ((hung_up || end->tls_alert) && link->url.kind == RLK_URL_TCP && !link->login.greeted) {
+		return "; if that port uses TLS, write rediss://";
+	}
+	return "";
 }
 
 void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why)
 {
+	const struct rlk_io_end *end = rlk_io_end(ac);
 	const char *text = ac->c.errstr[0] != '\0' ? ac->c.errstr : "closed";
-	char quoted[RLK_NODE_ERROR_MAX];
+	const char *what = "connection lost", *guess = "";
+	struct rlk_node_error cause = {.code = rlk_errno_code(end->error)};
 
-	if (rlk_tls_explain(tls, ac, logged_in, why)) {
-		return;
+	if (end->refused) {
+		rlk_server_error_unasked(link, &cause, ac->c.errstr);
+	} else if (tls->failure.cause != RLK_TLS_FINE) {
+		rlk_node_error_of_tls(&cause, &tls->failure);
+		what = logged_in ? what : "TLS";
+	} else {
+		rlk_server_text(link, cause.text, sizeof cause.text, text, strlen(text));
+		guess = logged_in ? "" : hint(link, ac, &tls->failure);
+		if (ac->c.err == REDIS_ERR_PROTOCOL) {
+			cause.code = REDLOCK_NODE_ERROR_PROTOCOL;
+			what = "connection lost: " RLK_PHRASE_UNEXPECTED;
+		} else if (tls->failure.in_handshake) {
+			what = "TLS";
+		}
 	}
-	rlk_server_text(link, quoted, sizeof quoted, text, strlen(text));
-	rlk_node_error_set(why, rlk_node_error_classify(quoted), "connection lost: %s%s", quoted,
-			   !logged_in && wants_tls(link, ac)
-				   ? "; if that port uses TLS, write rediss://"
-				   : "");
+	rlk_node_error_set(why, cause.code, "%s: %s%s", what, cause.text, guess);
 }
 
 void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,

@@ -15,7 +15,8 @@ struct rlk_link;
  * the context, which @tls must outlive. NULL: it has failed, and @why has the reason. */
 redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why);
-/* Call in the connect callback. False: the connection has failed, and @why has the reason. */
+/* Call in the connect callback, before errno changes. False: the connection has failed, and @why
+ * has the reason. */
 bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the disconnect callback: writes the reason to @why. */

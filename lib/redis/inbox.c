@@ -367,8 +367,8 @@ static const char *unasked(struct rlk_inbox *inbox, const redisReply *reply)
 				  ? "a reply before its request was sent"
 				  : "a reply without a request";
 
-	snprintf(inbox->why, sizeof inbox->why, "%s",
-		 reply->type == REDIS_REPLY_ERROR ? reply->str : why);
+	inbox->refused = reply->type == REDIS_REPLY_ERROR;
+	snprintf(inbox->why, sizeof inbox->why, "%s", inbox->refused ? reply->str : why);
 	return inbox->why;
 }
 
@@ -447,6 +447,7 @@ static bool read_reply(struct rlk_inbox *inbox, void **built)
 		if (*built != NULL || (is_list_due(inbox) && !measure(inbox))) {
 			return true;
 		}
+		inbox->first_byte = reader->buf[reader->pos];
 	}
 	if (inbox->skip > 0) {
 		*built = skip(inbox);

@@ -88,6 +88,8 @@ struct rlk_inbox {
 	size_t bytes;		  /* Of the reply that is coming in. */
 	size_t skip;		  /* Bytes of a too long list that are still to be dropped. */
 	char why[128];
+	bool refused;	 /* why is an error reply that came without a request. */
+	char first_byte; /* Of the input that hiredis parsed last, and discards if it is invalid. */
 };
 
 /* @unasked and @lists: see above; both may be NULL. */

@@ -32,6 +32,8 @@
 #endif
 /* SUBSCRIBE follows a log-in in one write. */
 #define SECRET_ROOM 256
+/* The first byte of a TLS record that contains an alert. */
+#define TLS_ALERT 0x15
 
 struct rlk_io {
 	struct rlk_ios *ios;
@@ -45,6 +47,7 @@ struct rlk_io {
 	bool ready;		  /* Connected: from now on, hiredis does not write. */
 	struct rlk_tls_peer *tls; /* NULL: plain. */
 	struct rlk_inbox inbox;
+	struct rlk_io_end end;
 };
 
 static void on_poll(uv_poll_t *poll, int status, int events);
@@ -119,8 +122,11 @@ static int write_out(struct rlk_io *io)
 static void fault(struct rlk_io *io, const char *why)
 {
 	redisContext *c = &io->ac->c;
+	bool no_memory = c->reader->err == REDIS_ERR_OOM && io->inbox.slots.bounds.overrun == NULL;
 
-	c->err = REDIS_ERR_PROTOCOL;
+	io->end.refused = io->inbox.refused;
+	io->end.tls_alert = io->inbox.first_byte == TLS_ALERT;
+	c->err = no_memory ? REDIS_ERR_OOM : REDIS_ERR_PROTOCOL;
 	snprintf(c->errstr, sizeof c->errstr, "%s", why);
 	redisAsyncHandleRead(io->ac); /* Sees c->err. */
 }
@@ -153,6 +159,7 @@ static void read_in(struct rlk_io *io)
 	io->ios->reads++;
 	had = c->reader->len;
 	if ((io->tls != NULL ? rlk_tls_read(io->tls, c) : redisBufferRead(c)) != REDIS_OK) {
+		io->end.error = c->err == REDIS_ERR_IO ? errno : 0;
 		redisAsyncHandleRead(io->ac); /* Sees c->err. */
 		return;
 	}
@@ -228,6 +235,7 @@ static void send_all(struct rlk_io *io)
 		drop_sent(io, rlk_tls_write(io->tls, c));
 	}
 	if (error != 0) {
+		io->end.error = error;
 		c->err = REDIS_ERR_IO;
 		snprintf(c->errstr, sizeof c->errstr, "%s", strerror(error));
 	}
@@ -348,6 +356,7 @@ static void io_cleanup(void *data)
 	forget(io);
 	if (io->tls != NULL) {
 		rlk_tls_end(io->tls);
+		io->end.error = io->tls->broken > 0 ? io->tls->broken : 0;
 	}
 	io->ac = NULL;
 	for (link = &io->ios->dirty; io->dirty && *link != NULL; link = &(*link)->next_dirty) {
@@ -358,6 +367,14 @@ static void io_cleanup(void *data)
 		}
 	}
 	uv_close((uv_handle_t *)&io->poll, on_closed);
+}
+
+/* io_cleanup() has run by now, but the memory stays until the loop has closed the handle. */
+const struct rlk_io_end *rlk_io_end(const redisAsyncContext *ac)
+{
+	const struct rlk_io *io = ac->ev.data;
+
+	return &io->end;
 }
 
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,

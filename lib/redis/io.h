@@ -34,6 +34,13 @@ struct rlk_io_use {
 	redisCallbackFn *lists;
 };
 
+/* Why a connection has ended, beyond the err of hiredis. */
+struct rlk_io_end {
+	int error;	/* The errno value of the socket, or 0. */
+	bool refused;	/* errstr is an error reply that came without a request. */
+	bool tls_alert; /* The server has sent a TLS alert in place of a reply. */
+};
+
 /* Call only while ac->err is 0. @use must outlive @ac. @tls: the TLS state of the connection, or
  * NULL. Returns false on failure; then free @ac. */
 bool rlk_io_attach(struct rlk_ios *ios, redisAsyncContext *ac, const struct rlk_io_use *use,
@@ -47,6 +54,8 @@ bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, cons
  * ends. */
 bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		   size_t len);
+/* Call in the disconnect callback. */
+const struct rlk_io_end *rlk_io_end(const redisAsyncContext *ac);
 /* Send what has been queued since the last time: one write for each connection. */
 void rlk_ios_flush(struct rlk_ios *ios);
 

@@ -207,7 +207,7 @@ static void on_select(redisAsyncContext *ac, void *r, void *data)
 	if (link == NULL || !makes_sense(link, reply, REDIS_REPLY_STATUS, "SELECT")) {
 		return;
 	}
-	if (is_error(reply) && strstr(reply->str, "unknown command") != NULL) {
+	if (is_error(reply) && rlk_reply_says(reply->str, "unknown command")) {
 		/* A Sentinel has no SELECT. The log-in fails unless INFO shows that this is one. */
 		rlk_server_error_of_script(link, &link->login.no_select, reply, RLK_SCRIPTS);
 	} else if (is_error(reply)) {

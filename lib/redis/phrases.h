@@ -28,7 +28,11 @@
 #define RLK_PHRASE_NO_TLS "no TLS on that port"
 #define RLK_PHRASE_NO_HANDSHAKE "TLS: no answer to the handshake: perhaps " RLK_PHRASE_NO_TLS
 #define RLK_PHRASE_TLS_VERSION "no TLS 1.2"
-#define RLK_PHRASE_CLIENT_CERT "certificate (tls_cert_file)"
+#define RLK_PHRASE_CERT_WANTED "asks for a client certificate"
+#define RLK_PHRASE_CERT_REJECTED "does not accept the client certificate"
+#define RLK_PHRASE_EXPIRED "has expired"
+#define RLK_PHRASE_NOT_YET "not yet valid"
+#define RLK_PHRASE_CERT_NEEDS "certificate needs subjectAltName="
 #define RLK_PHRASE_CERT_NAME "certificate is for"
 #define RLK_PHRASE_UNKNOWN_CA "unknown CA"
 #define RLK_PHRASE_SELF_SIGNED "self-signed"

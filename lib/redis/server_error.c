@@ -5,7 +5,6 @@
 #define _GNU_SOURCE /* memmem */
 #include "server_error.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,8 +53,9 @@ static void put(char *out, size_t size, size_t *n, char c)
 	}
 }
 
-void rlk_quote(char *out, size_t size, const char *text, size_t len,
-	       const struct rlk_secret secrets[RLK_SECRETS_MAX])
+/* With @brief, stop at the end of the first sentence, though never inside a secret. */
+static void quote(char *out, size_t size, const char *text, size_t len,
+		  const struct rlk_secret secrets[RLK_SECRETS_MAX], bool brief)
 {
 	static const char nothing[] = "an error without a message";
 	static const struct rlk_secret none[RLK_SECRETS_MAX];
@@ -74,12 +74,38 @@ void rlk_quote(char *out, size_t size, const char *text, size_t len,
 			put(out, size, &n, '*');
 			put(out, size, &n, '*');
 			i += secret;
+		} else if (brief && i > 0 && text[i] == '.' &&
+			   (i + 1 == len || text[i + 1] == ' ')) {
+			break;
 		} else {
 			put(out, size, &n, text[i] < ' ' || text[i] > '~' ? '?' : text[i]);
 			i++;
 		}
 	}
 	out[n] = '\0';
+}
+
+void rlk_quote(char *out, size_t size, const char *text, size_t len,
+	       const struct rlk_secret secrets[RLK_SECRETS_MAX])
+{
+	quote(out, size, text, len, secrets, false);
+}
+
+/* Quote an error reply, and return its code. A known error is shortened, because its next step
+ * replaces the server's advice. */
+static enum redlock_node_error quote_error(char *out, size_t size, const char *error, size_t len,
+					   const struct rlk_secret secrets[RLK_SECRETS_MAX])
+{
+	enum redlock_node_error code = rlk_reply_code(error);
+
+	if (code == REDLOCK_NODE_ERROR_NOAUTH) {
+		snprintf(out, size, "NOAUTH the server requires a password");
+	} else if (code == REDLOCK_NODE_ERROR_PROTECTED_MODE) {
+		snprintf(out, size, "DENIED the server is in protected mode");
+	} else {
+		quote(out, size, error, len, secrets, code != REDLOCK_NODE_ERROR_OTHER);
+	}
+	return code;
 }
 
 static struct rlk_secret secret(const char *password)
@@ -107,14 +133,16 @@ void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const 
  * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
  * line are looked up in its text. They do not say which key or channel was refused. */
 
-/* "+" and the name, in lower case. */
+/* "+" and the name, in lower case, whatever the locale. */
 static size_t add_command(char *out, size_t n, const char *name, size_t len)
 {
 	size_t i;
 
 	n += (size_t)snprintf(out + n, RLK_RIGHTS_MAX - n, "%s+", n > 0 ? " or " : "");
 	for (i = 0; i < len && n + 1 < RLK_RIGHTS_MAX; i++) {
-		out[n++] = isgraph((unsigned char)name[i]) ? (char)tolower(name[i]) : '?';
+		int c = name[i] > ' ' && name[i] <= '~' ? name[i] : '?';
+
+		out[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
 	}
 	out[n] = '\0';
 	return n;
@@ -142,13 +170,14 @@ static bool name_command(char *out, const char *text)
 static bool is_listed(const char *list, const char *right)
 {
 	size_t len = strlen(right);
-	const char *at = list;
 
-	while ((at = strstr(at, right)) != NULL) {
-		if ((at == list || at[-1] == ' ') && (at[len] == '\0' || at[len] == ' ')) {
+	while (*list != '\0') {
+		size_t each = strcspn(list, " ");
+
+		if (each == len && memcmp(list, right, len) == 0) {
 			return true;
 		}
-		at += len;
+		list += each + (list[each] == ' ');
 	}
 	return false;
 }
@@ -196,19 +225,15 @@ static void name_line(char *out, const char *text, const char *script)
 
 void rlk_rights_missing(char out[RLK_RIGHTS_MAX], const char *text, enum rlk_script_id script)
 {
-	bool noperm = strncmp(text, "NOPERM", 6) == 0;
-	bool inside = strstr(text, "executing the script can't") != NULL ||
-		      strstr(text, "ACL failure in script") != NULL;
+	enum rlk_denied denied = rlk_reply_denied(text);
 
 	out[0] = '\0';
-	if ((!noperm && !inside) || name_command(out, text)) {
-		return;
-	}
-	if (strstr(text, " channel") != NULL) {
+	if (denied == RLK_DENIED_CHANNEL) {
 		snprintf(out, RLK_RIGHTS_MAX, "&redlock:wake:*");
-	} else if (strstr(text, " key") != NULL) {
+	} else if (denied == RLK_DENIED_KEY) {
 		snprintf(out, RLK_RIGHTS_MAX, "~");
-	} else if (script != RLK_SCRIPTS) {
+	} else if (denied == RLK_DENIED_COMMAND && !name_command(out, text) &&
+		   script != RLK_SCRIPTS) {
 		name_line(out, text, rlk_scripts[script].text);
 	}
 }
@@ -230,16 +255,15 @@ static bool starts_with(const char *text, const char *prefix)
 
 bool rlk_rights_forbid(const char *error)
 {
-	return starts_with(error, "NOPERM") || strstr(error, "ACL failure") != NULL ||
-	       strstr(error, "can't run this command") != NULL ||
-	       strstr(error, "can't access") != NULL || strstr(error, "unknown command") != NULL;
+	return rlk_reply_denied(error) != RLK_DENIED_NOTHING ||
+	       rlk_reply_says(error, "unknown command");
 }
 
 bool rlk_rights_forbid_scripts(const char *error)
 {
 	return starts_with(error, "ERR unknown command") ||
 	       starts_with(error, "ERR Could not find scripting engine") ||
-	       (starts_with(error, "NOPERM") && strstr(error, "'eval'") != NULL);
+	       rlk_reply_denies(error, "'eval'");
 }
 
 /* ---- Redis Cluster --------------------------------------------------------------------------- */
@@ -258,7 +282,7 @@ bool rlk_key_format_has_hash_tag(const struct rlk_link *link)
 	return false;
 }
 
-/* Read "MOVED <slot> <host>:<port>" in a text from rlk_quote(). Servers write IPv6 addresses
+/* Read "MOVED <slot> <host>:<port>". Servers write IPv6 addresses
  * without brackets, and no host if it is the one that the client has connected to. */
 static void read_moved(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX], const char *text)
 {
@@ -267,7 +291,6 @@ static void read_moved(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX]
 	bool is_ipv6;
 
 	out[0] = '\0';
-	/* A text that fills its buffer may have lost the end of the port. */
 	if (strncmp(text, "MOVED ", 6) != 0 || strlen(text) + 1 >= RLK_NODE_ERROR_MAX) {
 		return;
 	}
@@ -289,13 +312,22 @@ static void read_moved(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX]
 	}
 }
 
+static void quote_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
+			const char *error, const struct rlk_secret secrets[RLK_SECRETS_MAX])
+{
+	char shard[RLK_NODE_ERROR_MAX];
+
+	out[0] = '\0';
+	read_moved(link, shard, error);
+	if (shard[0] != '\0') {
+		rlk_quote(out, RLK_NODE_ERROR_MAX, shard, strlen(shard), secrets);
+	}
+}
+
 void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
 			    const redisReply *error)
 {
-	char text[RLK_NODE_ERROR_MAX];
-
-	rlk_server_text(link, text, sizeof text, error->str, (size_t)error->len);
-	read_moved(link, out, text);
+	quote_shard(link, out, error->str, PASSWORDS(link));
 }
 
 /* Returns the name of an error that a hash tag and the right shard prevent, or NULL. */
@@ -304,19 +336,21 @@ static const char *slot_error(const char *text)
 	if (strncmp(text, "MOVED ", 6) == 0) {
 		return "MOVED";
 	}
-	if (strstr(text, "non local key") != NULL) {
+	if (rlk_reply_says(text, "non local key")) {
 		return "non-local key";
 	}
-	return strstr(text, "hash to the same slot") != NULL ? "CROSSSLOT" : NULL;
+	return rlk_reply_says(text, "hash to the same slot") ? "CROSSSLOT" : NULL;
 }
 
-/* Replace such an error in @text, which is from rlk_quote(), with the key format and the shard to
+/* If @reply is such an error, replace its quotation @text with the key format and the shard to
  * use. The server's words stay if the shard is unknown, or if its address would be cut off.
  * Returns the code of the new text, or REDLOCK_NODE_ERROR_NONE. */
-static enum redlock_node_error name_shard(const struct rlk_link *link, char *text, size_t size)
+static enum redlock_node_error name_shard(const struct rlk_link *link, char *text, size_t size,
+					  const char *reply,
+					  const struct rlk_secret secrets[RLK_SECRETS_MAX])
 {
 	static const struct rlk_secret none[RLK_SECRETS_MAX];
-	const char *error = slot_error(text), *ours = link->all->others.key_format;
+	const char *error = slot_error(reply), *ours = link->all->others.key_format;
 	char shard[RLK_NODE_ERROR_MAX], format[FORMAT_SHOWN_MAX + 1];
 	char words[2 * RLK_NODE_ERROR_MAX];
 	enum redlock_node_error code = REDLOCK_NODE_ERROR_NONE;
@@ -325,7 +359,7 @@ static enum redlock_node_error name_shard(const struct rlk_link *link, char *tex
 	if (error == NULL) {
 		return REDLOCK_NODE_ERROR_NONE;
 	}
-	read_moved(link, shard, text);
+	quote_shard(link, shard, reply, secrets);
 	if (link->login.tag_shard[0] != '\0') {
 		code = REDLOCK_NODE_ERROR_NO_HASH_TAG;
 		len = snprintf(words, sizeof words,
@@ -361,22 +395,31 @@ static void note_right(struct rlk_link *link, char right[RLK_RIGHTS_MAX], const 
 static void describe(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		     enum rlk_script_id script, const struct rlk_secret secrets[RLK_SECRETS_MAX])
 {
+	static const struct rlk_secret none[RLK_SECRETS_MAX];
+	const char *error = reply->str == NULL ? "" : reply->str;
+	bool of_key = rlk_reply_denied(error) == RLK_DENIED_KEY;
 	char right[RLK_RIGHTS_MAX];
 	size_t len = strlen(out->text);
-	enum redlock_node_error shard;
+	enum redlock_node_error code, shard;
 
 	note_right(link, right, reply, script);
+	if (of_key && link->node->state != RLK_UP) {
+		/* The user does not expect the key that a login needs. */
+		const char *key = link->all->incarnation_key;
+
+		rlk_quote(right + 1, sizeof right - 1, key, strlen(key), none);
+	}
 	if (right[0] != '\0') {
 		snprintf(out->text + len, sizeof out->text - len, RLK_PHRASE_LACKS "%s: ", right);
 		len = strlen(out->text);
-		out->code =
-			right[0] == '~' ? REDLOCK_NODE_ERROR_NOPERM_KEY : REDLOCK_NODE_ERROR_NOPERM;
+		out->code = of_key ? REDLOCK_NODE_ERROR_NOPERM_KEY : REDLOCK_NODE_ERROR_NOPERM;
 	}
-	rlk_quote(out->text + len, sizeof out->text - len, reply->str, (size_t)reply->len, secrets);
+	code = quote_error(out->text + len, sizeof out->text - len, error, (size_t)reply->len,
+			   secrets);
 	if (out->code == REDLOCK_NODE_ERROR_NONE) {
-		out->code = rlk_node_error_classify(out->text + len);
+		out->code = code;
 	}
-	shard = name_shard(link, out->text + len, sizeof out->text - len);
+	shard = name_shard(link, out->text + len, sizeof out->text - len, error, secrets);
 	if (shard != REDLOCK_NODE_ERROR_NONE) {
 		out->code = shard;
 	}
@@ -407,6 +450,12 @@ void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const r
 			 secret(link->url.password),
 			 secret(link->subscriber.credentials.password),
 		 });
+}
+
+void rlk_server_error_unasked(const struct rlk_link *link, struct rlk_node_error *out,
+			      const char *error)
+{
+	out->code = quote_error(out->text, sizeof out->text, error, strlen(error), PASSWORDS(link));
 }
 
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,

@@ -73,6 +73,9 @@ void rlk_server_error_about(struct rlk_link *link, struct rlk_node_error *out, c
 /* As rlk_server_error_of_script(), for the reply to @command, whose owner token is a secret. */
 void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		      const struct rlk_command *command);
+/* Describe and classify an @error that the server has sent without a request. */
+void rlk_server_error_unasked(const struct rlk_link *link, struct rlk_node_error *out,
+			      const char *error);
 /* Only note the missing right. */
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
 				 enum rlk_script_id script);

@@ -213,7 +213,7 @@ static void on_greeted(redisAsyncContext *ac, void *r, void *data)
 static bool is_for_good(const redisReply *error)
 {
 	return strncmp(error->str, "NOPERM", 6) == 0 ||
-	       strstr(error->str, "unknown command") != NULL;
+	       rlk_reply_says(error->str, "unknown command");
 }
 
 static void on_subscribed(redisAsyncContext *ac, void *r, void *data)

@@ -50,13 +50,10 @@ struct rlk_tls_peer {
 	struct ssl_st *ssl; /* From rlk_tls_start() to rlk_tls_end(). */
 	const char *host;   /* As in the URL. */
 	int socket;
-	bool full;		     /* The last write waits for room in the socket. */
-	bool may_read;		     /* The socket is read once for each event. */
-	bool shaken;		     /* The handshake was over when the connection failed. */
-	int broken;		     /* First errno value of the socket; -1: end of file. */
-	unsigned long error;	     /* OpenSSL's error code, or 0. */
-	bool asked;		     /* The server wants a client certificate; we have none. */
-	struct rlk_node_error fault; /* Why its certificate is refused. */
+	bool full;			/* The last write waits for room in the socket. */
+	bool may_read;			/* The socket is read once for each event. */
+	int broken;			/* First errno value of the socket; -1: end of file. */
+	struct rlk_tls_failure failure; /* Complete after rlk_tls_end(). */
 };
 
 /* What to say of a rediss:// URL in a build without TLS. */
@@ -81,13 +78,10 @@ size_t rlk_tls_write(struct rlk_tls_peer *peer, redisContext *c);
 /* As redisBufferRead(). Replies that precede a failure are returned with REDIS_OK, and c->err set.
  */
 int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c);
-/* Free the SSL object without sending anything. What rlk_tls_explain() needs is kept. */
+/* Free the SSL object without sending anything. peer->broken and peer->failure remain. */
 void rlk_tls_end(struct rlk_tls_peer *peer);
 /* Is it connected, but still waiting for the other end of the handshake? */
 bool rlk_tls_waits(const struct rlk_tls_peer *peer);
-/* In the disconnect callback of @ac: write to @why what TLS knows of the cause. False: nothing. */
-bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     struct rlk_node_error *why);
 
 /* ---- The files of the options ---------------------------------------------------------------- */
 
@@ -121,6 +115,8 @@ int rlk_tls_refuse(enum rlk_tls_files which, const char *wrong, char *why, size_
 
 /* Have certificates verified, and faults noted in the peer that is a connection's app data. */
 void rlk_tls_verify(struct ssl_ctx_st *context);
+/* Move OpenSSL's pending error to peer->failure, unless that has a cause. Call inside the gate. */
+void rlk_tls_note_error(struct rlk_tls_peer *peer);
 
 #else
 
@@ -172,13 +168,6 @@ static inline int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
 static inline void rlk_tls_end(struct rlk_tls_peer *peer)
 {
 	(void)peer;
-}
-
-static inline bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-				   bool logged_in, struct rlk_node_error *why)
-{
-	(void)peer, (void)ac, (void)logged_in, (void)why;
-	return false;
 }
 
 static inline bool rlk_tls_waits(const struct rlk_tls_peer *peer)

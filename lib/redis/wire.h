@@ -77,9 +77,6 @@ bool rlk_decode(enum rlk_op op, const redisReply *reply, struct rlk_answer *answ
 /* As rlk_decode(), for the reply to a command of rlk_encode_native(). */
 bool rlk_decode_native(const struct rlk_command *command, const redisReply *reply,
 		       struct rlk_answer *answer);
-/* Is it the error of that code, such as "READONLY"? Redis before 7 says what a script was told in
- * the middle of a text of its own. */
-bool rlk_wire_is_error(const char *text, const char *code);
 /* The number in a string of decimal digits. False, and 0: it is something else, or too large. */
 bool rlk_wire_number(const redisReply *reply, uint64_t *number);
 

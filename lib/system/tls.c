@@ -94,9 +94,9 @@ static bool has_failed(struct rlk_tls_peer *peer, redisContext *c, int rv)
 	if (kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE) {
 		return false;
 	}
-	peer->error = ERR_peek_error();
-	ERR_clear_error();
-	c->err = peer->broken > 0 || peer->error != 0 ? REDIS_ERR_IO : REDIS_ERR_EOF;
+	rlk_tls_note_error(peer);
+	c->err = peer->broken > 0 || peer->failure.cause != RLK_TLS_FINE ? REDIS_ERR_IO
+									 : REDIS_ERR_EOF;
 	snprintf(c->errstr, sizeof c->errstr, "%s",
 		 peer->broken > 0 ? strerror(peer->broken) : "closed by the server");
 	return true;
@@ -169,11 +169,10 @@ static size_t write_records(struct rlk_tls_peer *peer, redisContext *c)
 		sent += n > 0 ? (size_t)n : 0;
 	}
 	/* A server that refuses us sends an alert and disconnects. Read it, for the reason. */
-	if (n <= 0 && has_failed(peer, c, n) && peer->error == 0) {
+	if (n <= 0 && has_failed(peer, c, n) && peer->failure.cause == RLK_TLS_FINE) {
 		peer->may_read = true;
 		(void)SSL_read(peer->ssl, &byte, 1);
-		peer->error = ERR_peek_error();
-		ERR_clear_error();
+		rlk_tls_note_error(peer);
 	}
 	return sent;
 }
@@ -271,8 +270,8 @@ bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 
 void rlk_tls_end(struct rlk_tls_peer *peer)
 {
-	peer->shaken = peer->ssl != NULL && SSL_is_init_finished(peer->ssl);
 	rlk_fork_gate_enter(RLK_GATE_BRIEF);
+	peer->failure.in_handshake = rlk_tls_waits(peer);
 	SSL_free(peer->ssl);
 	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	peer->ssl = NULL;

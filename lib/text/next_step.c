@@ -34,7 +34,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_TLS_VERSION] = "enable TLS 1.2 or newer in the server's tls-protocols",
 	[REDLOCK_NODE_ERROR_CLIENT_CERT] =
 		"set tls-cert and tls-key to a certificate that the server accepts and its key",
-	[REDLOCK_NODE_ERROR_CERT_NAME] = "use one of the certificate's host names in its URL",
+	[REDLOCK_NODE_ERROR_CERT_NAME] =
+		"use one of the certificate's host names in its URL, or reissue it for this host",
 	[REDLOCK_NODE_ERROR_CERT_AUTHORITY] = "set tls-ca to the certificate of its CA",
 	[REDLOCK_NODE_ERROR_CERT_EXPIRED] = "renew the server's certificate",
 	[REDLOCK_NODE_ERROR_CERT_NOT_YET] = "check the clocks of the server and of this machine",
@@ -51,7 +52,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_EXTRA_PASSWORD] = "leave the password out of its URL",
 	[REDLOCK_NODE_ERROR_NOPERM] = "grant this permission to the user with ACL SETUSER",
 	[REDLOCK_NODE_ERROR_NOPERM_KEY] =
-		"use the key format of the other clients, or grant its ACL user access to the key",
+		"grant its ACL user access to the key, or give all clients a key format with a "
+		"prefix that the user may access, such as 'app:%s'",
 	[REDLOCK_NODE_ERROR_NOPERM_INFO] = "grant +info to its ACL user",
 	[REDLOCK_NODE_ERROR_NO_COMMAND] = "enable this command on the server: rename-command or "
 					  "your provider may have disabled it",

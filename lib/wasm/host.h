@@ -48,7 +48,8 @@ HOST(begin) void host_begin(int socket, const char *server);
 HOST(read) int host_read(int socket, void *bytes, size_t size);
 /* Takes all of them. Returns 0, or -EIO. */
 HOST(write) int host_write(int socket, const void *bytes, size_t len);
-/* Why the socket has failed. Returns false if it has not. */
+/* Why the socket has failed. Returns an errno value of WASI, EIO if none fits, or 0 if the socket
+ * has not failed. */
 HOST(fault) int host_fault(int socket, char *why, size_t size);
 /* These of UV_READABLE and UV_WRITABLE are waited for: see ready() in loop.c. */
 HOST(watch) void host_watch(int socket, int events);
@@ -69,6 +70,11 @@ HOST(tlsRenew) int host_tls_renew(char *why, size_t size);
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
 /* Is the handshake under way? */
 HOST(tlsWaits) int host_tls_waits(int socket);
+/* Before close(): returns an enum rlk_tls_cause of redis/node_error.h, plus these flags. With
+ * RLK_TLS_WRONG_NAME, @names gets the expected name and then those of the certificate, each with
+ * its NUL. */
+enum { RLK_HOST_TLS_IN_HANDSHAKE = 0x200, RLK_HOST_TLS_ASKED = 0x400 };
+HOST(tlsFailure) int host_tls_failure(int socket, char *names, size_t size);
 
 /* ---- What the program is notified of --------------------------------------------------------- */
 

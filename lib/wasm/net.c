@@ -26,17 +26,25 @@ void rlk_socket_tune(int fd, const struct rlk_url *url)
 
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
+/* A write also fails once the server has closed the connection, which is no fault to the host. */
+static void set_errno(int fd, char *why, size_t size)
+{
+	int error = host_fault(fd, why, size);
+
+	errno = error != 0 ? error : EPIPE;
+}
+
 static int fail(redisContext *c)
 {
 	c->err = REDIS_ERR_IO;
-	host_fault(c->fd, c->errstr, sizeof c->errstr);
+	set_errno(c->fd, c->errstr, sizeof c->errstr);
 	return -1;
 }
 
 ssize_t rlk_socket_send(int fd, const void *bytes, size_t len)
 {
 	if (host_write(fd, bytes, len) != 0) {
-		errno = EIO;
+		set_errno(fd, NULL, 0);
 		return -1;
 	}
 	return (ssize_t)len;

@@ -2,6 +2,8 @@
 #include "../redis/tls.h"
 
 #include <hiredis/net.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "host.h"
 
@@ -50,18 +52,27 @@ int rlk_tls_read(struct rlk_tls_peer *peer, redisContext *c)
 
 void rlk_tls_end(struct rlk_tls_peer *peer)
 {
-	(void)peer;
-}
+	struct rlk_tls_failure *failure = &peer->failure;
+	char names[1024] = "";
+	const char *name;
+	int found;
 
-bool rlk_tls_explain(const struct rlk_tls_peer *peer, const redisAsyncContext *ac, bool logged_in,
-		     struct rlk_node_error *why)
-{
-	/* With TLS 1.3, the server may refuse the client after the handshake. */
-	if (peer->host == NULL || logged_in || ac->c.err == REDIS_ERR_EOF) {
-		return false;
+	if (peer->host == NULL) {
+		return;
 	}
-	rlk_node_error_set(why, rlk_node_error_classify(ac->c.errstr), "TLS: %s", ac->c.errstr);
-	return true;
+	/* The last byte stays NUL, and ends the list. */
+	found = host_tls_failure(peer->socket, names, sizeof names - 1);
+	failure->cause = found & ~(RLK_HOST_TLS_IN_HANDSHAKE | RLK_HOST_TLS_ASKED);
+	failure->in_handshake = (found & RLK_HOST_TLS_IN_HANDSHAKE) != 0;
+	failure->asked = (found & RLK_HOST_TLS_ASKED) != 0;
+	if (failure->cause != RLK_TLS_WRONG_NAME) {
+		peer->broken = host_fault(peer->socket, failure->detail, sizeof failure->detail);
+		return;
+	}
+	snprintf(failure->host, sizeof failure->host, "%s", names);
+	for (name = names + strlen(names) + 1; *name != '\0'; name += strlen(name) + 1) {
+		rlk_tls_failure_add_name(failure, name, strlen(name));
+	}
 }
 
 bool rlk_tls_waits(const struct rlk_tls_peer *peer)

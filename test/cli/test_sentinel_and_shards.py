@@ -102,13 +102,18 @@ def test_the_shard_is_shown_as_in_a_url(named: str, shown: str) -> None:
 
 @pytest.mark.parametrize(
     "named",
-    ["", "?:7000", "db:", "db:7000 or so", "\033[2Jdb:7000", "secret:7000", "a" * 150 + ":7000",
+    ["", "?:7000", "db:", "db:7000 or so", "\033[2Jdb:7000", "a" * 150 + ":7000",
      "a" * 180 + ":7000"],
 )
 def test_what_is_no_address_is_not_recommended(named: str) -> None:
     said = redirected(f"MOVED 1 {named}")
     assert "MOVED 1 " in said and "belongs to" not in said and "'{redlock}%s'" in said
-    assert "\033" not in said and "secret" not in said
+    assert "\033" not in said
+
+
+def test_a_password_in_the_address_is_hidden_and_does_not_change_the_advice() -> None:
+    said = redirected("MOVED 1 secret-2:7000")
+    assert "belongs to the shard ***-2:7000" in said and "secret" not in said
 
 
 def test_nothing_connects_to_the_address_that_a_server_names() -> None:

@@ -9,6 +9,7 @@
 
 #include "fuzz.h"
 #include "redis/inbox.h"
+#include "redis/node_error.h"
 #include "redis/wire.h"
 
 static bool is_status(const redisReply *reply, const char *text)

@@ -222,7 +222,10 @@ RIG_TEST(what_a_log_in_goes_on_without_is_named, rig_paper)
 /* The script that finds out since when a node has been remembering. */
 static const struct {
 	const char *change, *named;
-} enrolling[] = {{"-eval", "+eval"}, {"-time", "+time"}, {"-get", "+get"}, {"resetkeys", "~"}};
+} enrolling[] = {{"-eval", "+eval"},
+		 {"-time", "+time"},
+		 {"-get", "+get"},
+		 {"resetkeys", "~lock:redlock:incarnation"}};
 
 RIG_TESTS(what_the_restart_guard_lacks_is_named, rig_paper, 0, COUNT(enrolling))
 {

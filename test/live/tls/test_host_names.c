@@ -57,8 +57,11 @@ static bool is_for(struct rlk_tls *context, const char *host)
 	good = rlk_tls_start(context, &peer, ac, host, why, sizeof why);
 	words = why;
 	if (good) {
+		static struct rlk_node_error error;
+
 		good = shake_hands(&peer, &ac->c);
-		words = peer.fault.text;
+		rlk_node_error_of_tls(&error, &peer.failure);
+		words = error.text;
 	}
 	rlk_tls_end(&peer);
 	redisAsyncFree(ac);
@@ -171,7 +174,6 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	struct rlk_tls_peer peer;
 	redisAsyncContext *ac = connect_and_break();
 	sigset_t before, after, pending;
-	struct rlk_node_error error;
 	char why[256] = "";
 
 	tls_open(0, "server", NULL);
@@ -181,8 +183,8 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	ck_assert(rlk_tls_start(&context, &peer, ac, "localhost", why, sizeof why));
 	begin(&peer, &ac->c);
 	rlk_tls_end(&peer);
-	ck_assert(rlk_tls_explain(&peer, ac, false, &error));
-	ck_assert_str_eq(error.text, "TLS: Broken pipe");
+	ck_assert(peer.failure.in_handshake);
+	ck_assert_str_eq(ac->c.errstr, "Broken pipe");
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &after), 0);
 	ck_assert_int_eq(sigpending(&pending), 0);
 	ck_assert_int_eq(sigismember(&after, SIGPIPE), sigismember(&before, SIGPIPE));

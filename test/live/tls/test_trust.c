@@ -76,10 +76,10 @@ static const struct {
 	const char *refused; /* NULL: it is let in. */
 } clients[] = {
 	{ASKS, "client.crt", "client.key", NULL},
-	{ASKS, NULL, NULL, "the server asks for a client certificate (tls_cert_file)"},
-	{ASKS OLD, NULL, NULL, "the server asks for a client certificate (tls_cert_file)"},
+	{ASKS, NULL, NULL, "the server asks for a client certificate"},
+	{ASKS OLD, NULL, NULL, "the server asks for a client certificate"},
 	{ASKS, "client-strange.crt", "client-strange.key",
-	 "the server does not accept the client certificate (tls_cert_file)"},
+	 "the server does not accept the client certificate"},
 	{"tls-auth-clients optional\n", NULL, NULL, NULL},
 };
 

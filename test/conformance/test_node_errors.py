@@ -1,0 +1,169 @@
+"""A node's error has the same words and next step in every language, whatever names it contains."""
+
+import contextlib
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import threading
+
+import pytest
+
+from connections import PERSISTENT, invalid, refusal, write
+from servers import make_certs
+from test_tls import NO_LIBRARY
+
+needs_tls = pytest.mark.skip_in(c=NO_LIBRARY, python=NO_LIBRARY)
+
+
+@pytest.fixture(scope="session")
+def certs(tmp_path_factory):
+    if not shutil.which("openssl"):
+        pytest.skip("openssl creates the certificates")
+    return make_certs(tmp_path_factory.mktemp("certs"))
+
+
+@pytest.fixture
+def secure(program, certs):
+    return lambda port, host="localhost", **options: program.open(
+        [f"rediss://{host}:{port}"], **{"tls_ca_file": f"{certs}/ca.crt", **PERSISTENT, **options})
+
+
+@contextlib.contextmanager
+def hanging_up(reply=b"", context=None):
+    """Yields the port of a server that reads once, replies, and closes the connection."""
+    listener = socket.create_server(("127.0.0.1", 0))
+
+    def serve():
+        with contextlib.suppress(OSError):
+            while True:
+                plain, _ = listener.accept()
+                with contextlib.suppress(OSError), (
+                        context.wrap_socket(plain, server_side=True) if context else plain) as peer:
+                    peer.recv(65536)
+                    peer.sendall(reply)
+
+    threading.Thread(target=serve, daemon=True).start()
+    with listener:
+        yield listener.getsockname()[1]
+        listener.shutdown(socket.SHUT_RDWR)
+
+
+def context_of(certs):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certs / "server.crt", certs / "server.key")
+    return context
+
+
+def test_a_missing_password_is_reported_briefly(program, new_servers):
+    server, = new_servers(1)
+    server.ask("CONFIG", "SET", "requirepass", "sesame")
+    refusal(program.open([server.url], **PERSISTENT), "NOAUTH the server requires a password")
+
+
+def test_a_password_does_not_change_the_next_step(program, new_servers):
+    server, = new_servers(1)
+    client = program.open([f"redis://nobody:PASS@{server.address}"], **PERSISTENT)
+    refusal(client, "correct the user or password")
+
+
+def test_a_long_reply_is_shortened_but_not_inside_a_password(program):
+    with hanging_up(b"-MISCONF no disk for open. sesame today. Lengthy advice.\r\n") as port:
+        client = program.open([f"redis://:open.%20sesame@127.0.0.1:{port}"], **PERSISTENT)
+        assert "Lengthy" not in refusal(client, r"for \*\*\* today.*free some space").text
+
+
+def test_the_key_of_the_restart_guard_is_named_if_it_is_denied(program, new_servers):
+    server, = new_servers(1)
+    server.ask("ACL", "SETUSER", "app", "on", ">sesame", "~app:*", "+@all")
+    refusal(program.open([f"redis://app:sesame@{server.address}"]), "~redlock:incarnation.*app:%s")
+
+
+def test_only_a_tls_alert_suggests_tls(program):
+    for reply, suggests in (b"\x15\x03\x03\x00\x02\x02\x46", True), (b"HTTP/1.1 400\r\n", False):
+        with hanging_up(reply) as port:
+            client = program.open([f"redis://127.0.0.1:{port}"], **PERSISTENT)
+            assert ("rediss://" in refusal(client, "Protocol error").text) == suggests
+            client.close()
+
+
+@needs_tls
+@pytest.mark.parametrize("name, pattern", [
+    ("expired", "certificate has expired.*renew"),
+    ("future", "certificate is not yet valid.*clocks"),
+    ("strange", "certificate is from an unknown CA.*set tls-ca"),
+    ("self", "set tls-ca"),
+])
+def test_a_wrong_certificate_has_its_next_step(secure, new_servers, certs, name, pattern):
+    server, = new_servers(1, cert=certs / f"{name}.crt")
+    assert not re.search("(?i)ca_?file", refusal(secure(server.port), pattern).text)
+
+
+@needs_tls
+@pytest.mark.parametrize("extension, pattern", [
+    ("subjectAltName=DNS:OOM.cluster.local", "is for OOM.cluster.local, not 127.0.0.1"),
+    ("subjectAltName=DNS:127.0.0.1", "needs subjectAltName=IP:127.0.0.1"),
+    ("extendedKeyUsage=serverAuth", "needs subjectAltName=IP:127.0.0.1"),
+])
+def test_a_certificate_for_another_host_is_explained(secure, certs, extension, pattern):
+    own = write("own.crt", subprocess.check_output([
+        "openssl", "req", "-x509", "-key", certs / "leaf.key", "-subj", "/CN=127.0.0.1",
+        "-addext", extension]))
+    context = context_of(certs)
+    context.load_cert_chain(own, certs / "leaf.key")
+    with hanging_up(context=context) as port:
+        refusal(secure(port, "127.0.0.1", tls_ca_file=own), f"{pattern}.*reissue")
+
+
+@needs_tls
+@pytest.mark.parametrize("version", ["TLSv1.2", "TLSv1.3"])
+def test_a_missing_client_certificate_is_explained(secure, new_servers, certs, version):
+    server, = new_servers(
+        1, "tls-auth-clients yes", f"tls-protocols {version}", cert=certs / "server.crt")
+    text = refusal(secure(server.port), "asks for a client certificate.*set tls-cert").text
+    assert not re.search("(?i)cert_?file", text)
+
+
+@needs_tls
+def test_an_optional_client_certificate_is_not_blamed_for_a_closed_connection(secure, certs):
+    context = context_of(certs)
+    context.verify_mode = ssl.CERT_OPTIONAL
+    with hanging_up(context=context) as port:
+        assert "asks for" not in refusal(secure(port, "127.0.0.1"), "connection lost").text
+
+
+@needs_tls
+@pytest.mark.parametrize("alert, pattern", [
+    (40, "cipher in common"), (70, "no common protocol version.*tls-protocols"), (112, "SNI"),
+])
+def test_an_alert_in_the_handshake_is_explained(secure, alert, pattern):
+    with hanging_up(bytes([21, 3, 3, 0, 2, 2, alert])) as port:
+        refusal(secure(port, "127.0.0.1"), pattern)
+
+
+@needs_tls
+@pytest.mark.parametrize("reply, pattern", [
+    (b"", "TLS: .*maxclients"), (b"-ERR unknown command\r\n", "TLS: no TLS on that port"),
+])
+def test_a_handshake_that_ends_without_an_alert_is_explained(secure, reply, pattern):
+    with hanging_up(reply) as port:
+        refusal(secure(port, "127.0.0.1"), pattern)
+
+
+@needs_tls
+def test_a_pending_handshake_is_reported_before_the_connection_times_out(secure, new_servers):
+    server, = new_servers(1)
+    server.freeze()
+    client = secure(server.port, connect_timeout=600000, node_timeout=100, ttl=300)
+    refusal(client, "no answer to the handshake")
+
+
+@needs_tls
+def test_an_encrypted_key_and_a_der_file_are_refused_at_once(secure, new_servers, certs):
+    port = new_servers(1)[0].port
+    for key in "encrypted.key", "encrypted8.key":
+        assert "passphrase" in invalid(
+            secure, port, tls_cert_file=f"{certs}/client.crt", tls_key_file=f"{certs}/{key}")
+    der = write("ca.cer", ssl.PEM_cert_to_DER_cert((certs / "ca.crt").read_text()))
+    assert "no PEM certificate" in invalid(secure, port, tls_ca_file=der)
