@@ -3,7 +3,7 @@
  * The node grants a lease of TTL ticks, and may forget that it did: it restarts, empty or from a
  * snapshot; it is flushed; it goes back to older data and has its incarnation deleted; or a replica
  * takes over. Its statistics may be reset. The log-in that begins born records the node's history
- * (RLK_TEXT_HISTORY), and lib/core/history.c turns that into an age. Older clients record nothing,
+ * (history.lua), and lib/core/history.c turns that into an age. Older clients record nothing,
  * clients of both kinds log in in any order, and the record may expire.
  *
  * Checked: whenever a client believes the node, it has forgotten no lease that is not over.

@@ -23,38 +23,13 @@
 #include "link.h"
 #include "phrases.h"
 #include "restart_guard.h"
-#include "restart_guard_lua.h"
+#include "script.h"
 #include "server_error.h"
 #include "server_info.h"
 
 /* The name of the key, before the key format is applied. What surrounds it in the key also
  * surrounds the name of every lock. */
 #define INCARNATION "redlock:incarnation"
-
-/* Look for a sign of use among the next keys: an owner token of this library, the value that stands
- * for readers, or a fencing token. ARGV cursor, what the key format has before a name, and what
- * behind it. Answers {next cursor [, the key of a lock]}. */
-static const char find_locks[] =
-	/* STRLEN below also fails for keys of other types, so its errors are ignored. This call
-	 * makes the script fail, instead of finding no locks, if the user has no right to it. */
-	"redis.call('STRLEN', ARGV[2] .. '" INCARNATION "' .. ARGV[3])\n"
-	"local found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\n"
-	"for _, key in ipairs(found[2]) do\n"
-	"  local fenced = string.match(key, '^(.*):fence$')\n"
-	"  local lock = fenced or key\n"
-	"  local len = redis.pcall('STRLEN', key)\n"
-	"  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n"
-	"     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n"
-	"     (len == 14 or len == 16 or len == 32) then\n"
-	"    local v = redis.call('GET', key)\n"
-	"    if fenced and len == 16 and string.match(v, '^%d+$') or\n"
-	"       len == 32 and string.match(v, '^[g-v]+$') or v == '" REDLOCK_OWNER_READERS
-	"' then\n"
-	"      return {found[1], lock}\n"
-	"    end\n"
-	"  end\n"
-	"end\n"
-	"return {found[1]}";
 
 static void look(struct rlk_link *link, const char *cursor);
 
@@ -103,8 +78,8 @@ static void judge(struct rlk_link *link, bool writes)
 	}
 	snprintf(life, sizeof life, "%" PRIu64,
 		 rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
-	rlk_restart_guard_run_script(link, on_judged, RLK_TEXT_ADMIT, (const char *[]){life, age},
-				     2);
+	rlk_restart_guard_run_script(link, on_judged, rlk_scripts[RLK_SCRIPT_ADMIT].text,
+				     (const char *[]){life, age}, 2);
 }
 
 static bool says(const redisReply *reply, const char *word)
@@ -218,6 +193,7 @@ static void look(struct rlk_link *link, const char *cursor)
 	struct rlk_cluster *cluster = link->all->cluster;
 	const char *key = link->all->incarnation_key, *name = strstr(key, INCARNATION);
 	size_t before = (size_t)(name - key);
+	const char *find_locks = rlk_scripts[RLK_SCRIPT_FIND_LOCKS].text;
 	const char *argv[] = {"EVAL", find_locks, "0", cursor, key, name + strlen(INCARNATION)};
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};
 

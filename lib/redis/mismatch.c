@@ -2,7 +2,7 @@
  * mismatch_rules.c decides what fits.
  *
  * Each client leaves a line on each server when it logs in, and reads those of the others:
- * restart_guard_lua.h has what the server does. While the client stays, it does so again from time
+ * lua/clients.lua has what the server does. While the client stays, it does so again from time
  * to time. That is no command of a lock: nothing waits for it, and nothing is said if it fails. */
 #include "mismatch.h"
 

@@ -23,7 +23,7 @@ struct rlk_restart_guard {
 
 /* Ask a node since when it has kept its data. Ends in rlk_restart_guard_finish(). */
 void rlk_restart_guard_by_script(struct rlk_link *link);
-/* Run a script with RLK_TEXT_JUDGE; @more: @count more arguments, three at most. */
+/* Run the script enrol or admit; @more: @count more arguments, three at most. */
 void rlk_restart_guard_run_script(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 				  const char *const *more, int count);
 /* Go on with the reply of such a script: {born, node time[, life[, came, lines of other
@@ -43,7 +43,7 @@ void rlk_restart_guard_read_again(const struct rlk_link *link, const redisReply 
 /* The reply to TIME, in us; 0 if it is anything else. */
 uint64_t rlk_restart_guard_read_time(const redisReply *reply);
 /* Returns a history of zeros, which gives no early votes, unless @reply has exactly the numbers
- * that RLK_TEXT_HISTORY gathers. */
+ * that lua/parts/history.lua gathers. */
 struct rlk_history rlk_restart_guard_read_history(const redisReply *reply);
 
 #endif

@@ -20,7 +20,7 @@
 #define RLK_LINE_SUFFIX ":line"
 /* The queue outlives the key by this time, within which its waiting clients come back. */
 #define RLK_LINE_LIFE_MS 30000
-/* script.h has the parts of a ticket. */
+/* lua/README.md has the parts of a ticket. */
 #define RLK_TICKET_LEN (RLK_TOKEN_LEN + 12 + 4 + 8 + 8)
 
 /* Bytes to send; grows as needed, kept for the next command. */
@@ -36,7 +36,7 @@ struct rlk_wire {
 
 /* What of the node goes into a command. */
 struct rlk_wire_node {
-	uint64_t born_us; /* 0: unknown. See restart_guard_lua.h. */
+	uint64_t born_us; /* 0: unknown. See lua/enrol.lua. */
 	unsigned loaded;  /* Scripts that its connection has seen: bit = id. */
 	bool text_only;	  /* It has no right to EVALSHA. */
 	bool native;	  /* It has no right to scripts, and does without. */

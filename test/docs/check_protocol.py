@@ -4,7 +4,6 @@ conversations, and those of test/docs/conversations.md, are held word for word b
 program, which plays the server.
 
 usage: check_protocol.py SOURCE_ROOT REDLOCK
-       check_protocol.py --scripts      print the text and the SHA-1 of each script
 
 A conversation is a command line ("$ redlock ... = EXIT CODE"), then what the tool sends ("> WORD...")
 and what it is answered ("< +OK", :1, nil, "text", [...], -ERR text). "> (logs in)" stands for the
@@ -15,7 +14,6 @@ replies, <name> is any token, number or text that is the same wherever it stands
 script and <sha1 of x> its digest.
 """
 
-import hashlib
 import os
 import pathlib
 import re
@@ -25,6 +23,8 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/dev"))
+import generate_scripts  # noqa: E402
 import servers  # noqa: E402
 
 PATIENCE_S = 30
@@ -67,66 +67,18 @@ class Fault(Exception):
     pass
 
 
-STRING = r'"(?:[^"\\]|\\.)*"'
-
-
-def expand(source):
-    """Macros that stand for a part of a script are written out."""
-    argument = rf"(?:{STRING}|\w+)"
-
-    def write_out(text, macros):
-        for name, (parameters, body) in reversed(macros.items()):
-            if not parameters:
-                text = re.sub(rf"\b{name}\b", lambda _: body, text)
-                continue
-            text = re.sub(
-                rf"\b{name}\(({argument}(?:, {argument})*)\)",
-                lambda use: replace(body, dict(zip(parameters, re.findall(argument, use.group(1))))),
-                text,
-            )
-        return text
-
-    def replace(body, values):
-        return re.sub(argument, lambda word: values.get(word.group(), word.group()), body)
-
-    macros = {}
-
-    def take(define):
-        body = write_out(re.sub(r"\s*\\\n\s*", "\n", define[3]), macros)
-        macros[define[1]] = ((define[2] or "").split(", ") if define[2] else [], body)
-        return ""
-
-    source = re.sub(
-        r"^#define (\w+)(?:\((\w+(?:, \w+)*)\))?[ \t]+((?:.*\\\n)*.*)$", take, source, flags=re.MULTILINE
-    )
-    return write_out(source, macros)
-
-
-def scripts_of(source):
-    """Name, text and digest of each script in script.c."""
-    source = expand(source)
-    for name, literal, digest in re.findall(
-        r'\[RLK_SCRIPT_(\w+)\] = \{\s*((?:"(?:[^"\\]|\\.)*"\s*)+),\s*"(\w{40})",', source
-    ):
-        text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', literal))
-        yield name.lower().replace("_", "-"), text.encode().decode("unicode_escape"), digest
-
-
-def scripts_in(root):
+def all_scripts():
     """Text and digest of each script, by name."""
-    header = (root / "include/redlock/redlock.h").read_text(encoding="utf-8")
-    source = re.search(r"^#define REDLOCK_OWNER_READERS .*\n", header, re.MULTILINE)[0]
-    for part in "../text/other_type.h", "restart_guard_lua.h", "script.c":
-        source += (root / "lib/redis" / part).read_text(encoding="utf-8")
-    return {name: (text, digest) for name, text, digest in scripts_of(source)}
+    return {
+        name.replace("_", "-"): (text, generate_scripts.digest(text))
+        for name, text in generate_scripts.scripts().items()
+    }
 
 
 def check_scripts(paper, scripts):
-    for name, (text, digest) in scripts.items():
+    for name in scripts:
         if f"`{name}`" not in paper:
             raise Fault(f"script {name}: docs/protocol.md does not name it")
-        if hashlib.sha1(text.encode()).hexdigest() != digest:
-            raise Fault(f"script {name}: digest {digest}")
 
 
 def check_baseline(root, scripts):
@@ -354,14 +306,10 @@ def check_rights(tool, paper):
 
 
 def main():
-    if sys.argv[1:] == ["--scripts"]:
-        for name, (text, digest) in scripts_in(pathlib.Path(__file__).resolve().parents[2]).items():
-            print(f"-- {name}: {digest}\n{text}\n")
-        return
     root, tool = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2]).resolve()
     paper = (root / "docs/protocol.md").read_text(encoding="utf-8")
     more = (root / "test/docs/conversations.md").read_text(encoding="utf-8")
-    scripts, heard = scripts_in(root), []
+    scripts, heard = all_scripts(), []
     try:
         check_scripts(paper, scripts)
         check_baseline(root, scripts)

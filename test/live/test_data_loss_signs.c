@@ -5,7 +5,7 @@
  * table has its own server, and all of them grow old together. */
 #include "blocking.h"
 #include "early_votes.h"
-#include "redis/restart_guard_lua.h"
+#include "redis/script.h"
 #include "sandbox.h"
 
 #define DEBUG_ALLOWED "enable-debug-command yes"
@@ -159,8 +159,8 @@ static void log_in_and_evict(struct scene *scene)
 static void enrol(struct scene *scene, const char *promotion, const char *life)
 {
 	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s",
-		  RLK_TEXT_CLOCK RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER,
-		  info_text(scene->server, "run_id"), promotion, life);
+		  rlk_scripts[RLK_SCRIPT_ENROL].text, info_text(scene->server, "run_id"), promotion,
+		  life);
 }
 
 static void be_promoted(struct scene *scene)
@@ -298,7 +298,7 @@ static void be_user(struct scene *scene)
 }
 
 /* A refusal would make a durable server wait after its restart: see "loaded" in
- * restart_guard_lua.h. */
+ * lib/redis/lua/enrol.lua. */
 static void expect_no_refusal(struct server *server)
 {
 	if (!servers_skip_without(SERVER_ACL_CHECK, "no command is refused")) {
@@ -327,7 +327,7 @@ static void enrol_as_user(struct scene *scene)
 	(void)snprintf(run_id, sizeof run_id, "%s", info_text(scene->server, "run_id"));
 	server_do(scene->server, "AUTH lock PASSWORD");
 	server_do(scene->server, "EVAL %s 1 " INCARNATION " %s 0 0 %s %s",
-		  RLK_TEXT_CLOCK RLK_TEXT_JUDGE RLK_TEXT_HISTORY RLK_TEXT_REMEMBER, run_id, "", "");
+		  rlk_scripts[RLK_SCRIPT_ENROL].text, run_id, "", "");
 	server_do(scene->server, "AUTH keeper any");
 	expect_no_refusal(scene->server);
 }

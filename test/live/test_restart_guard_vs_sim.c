@@ -2,10 +2,9 @@
  * does.
  *
  * The simulator decides with server_restart_guard.c since when a node has been remembering, a real
- * server with the scripts of lib/redis/restart_guard_lua.h. Here both hear the same of processes,
+ * server with the scripts enrol.lua and admit.lua. Here both hear the same of processes,
  * promotions and old files, as several clients log in, and have to come to the same end. */
 #include "../sim/sim.h"
-#include "redis/restart_guard_lua.h"
 #include "redis/script.h"
 #include "rig.h"
 
@@ -179,7 +178,7 @@ static void vouch(size_t client)
 	struct sim_facts facts = draw_facts(run_id);
 	struct sim_word_given word = {LIFE_US, dice_chance(&dice, 50) ? AGE_US : 0};
 	uint64_t now_us = wall_us();
-	redisReply *reply = ask(RLK_TEXT_ADMIT, &facts, told[client], &word);
+	redisReply *reply = ask(rlk_scripts[RLK_SCRIPT_ADMIT].text, &facts, told[client], &word);
 	enum sim_admission expected = sim_data_admit(&model, &facts, &seen[client], &word, now_us);
 
 	if (expected == SIM_ADMITTED) {

@@ -1,5 +1,5 @@
 /* server_history.c - a node's statistics, the ways in which it loses data while it looks old, and
- * what RLK_TEXT_HISTORY of lib/redis/restart_guard_lua.h records of that. */
+ * what lib/redis/lua/parts/history.lua records of that. */
 #include <string.h>
 
 #include "core/validity.h"

@@ -1,5 +1,5 @@
 /* server_queue.c - the queue for a key: the part that the scripts release and join share, as
- * lib/redis/script.c has it. */
+ * lib/redis/lua has it. */
 #include <string.h>
 
 #include "core/node_queue.h"

@@ -1,5 +1,5 @@
 /* server_restart_guard.c - since when has a node been remembering? What
- * lib/redis/restart_guard_lua.h has a server find out at each log-in. */
+ * lib/redis/lua/enrol.lua has a server find out at each log-in. */
 #include <string.h>
 
 #include "core/uptime.h"

@@ -1,4 +1,4 @@
-/* server_shared.c - readers, who have a key together, as the scripts for them in lib/redis/script.c
+/* server_shared.c - readers, who have a key together, as the scripts for them in lib/redis/lua
  * have it: each is there until its own end, and the key, which has no reader's token, until the
  * last one's. */
 #include <string.h>

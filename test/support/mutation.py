@@ -45,6 +45,8 @@ class Copy:
 
     def apply(self, patch, *options):
         do("patch", "-p1", "--batch", *options, "-i", patch, cwd=self.tree)
+        # The build does not read the .lua files, which the patch may have changed.
+        do(sys.executable, "tools/dev/generate_scripts.py", cwd=self.tree)
 
     def make(self, *targets):
         do("ninja", *targets, cwd=self.build)

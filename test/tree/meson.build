@@ -14,6 +14,9 @@ test('versions', python, suite: 'tree',
 test('compose file', python, suite: 'tree', args: [files('check_compose_file.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
   args: [root / 'tools/dev/generate_options.py', '--check'])
+test('generated scripts', python, suite: 'tree',
+  args: [root / 'tools/dev/generate_scripts.py', '--check'])
+test('no inline Lua', python, suite: 'tree', args: [files('check_no_inline_lua.py'), root])
 test('public headers', find_program('check_public_headers.sh'), suite: 'tree', priority: 1,
   args: [root / 'include'] + cc.cmd_array() + cxx_args)
 test('without assertions', find_program('check_ndebug.sh'), suite: 'tree',

@@ -33,7 +33,7 @@ Maintain
   format     format all C files with clang-format
   lint       run clang-tidy, eslint, shellcheck, flake8, mypy, yamllint and go vet on new files
   docs       check the manual's links and examples, or regenerate the API reference
-  generate   regenerate the files that are derived from the version, the options and the headers
+  generate   regenerate the files that are derived from the version, options, headers and Lua scripts
   clean      remove build/
 
 Each verb installs any missing Debian packages with apt-get, and reports when it does so.
@@ -167,9 +167,9 @@ DETAILS
 		;;
 	generate)
 		cat <<'DETAILS'
-./dev generate   regenerate docs/api.md, the numeric version macros, debian/changelog, and the
-                 option lists in the help, redlock.conf(5), the shell completions and the packages.
-                 Commit the files that change.
+./dev generate   regenerate docs/api.md, the numeric version macros, debian/changelog, the texts
+                 and digests of the Lua scripts, and the option lists in the help, redlock.conf(5),
+                 the shell completions and the packages. Commit the files that change.
 DETAILS
 		;;
 	clean) echo "./dev clean" ;;

@@ -1,0 +1,59 @@
+-- Acquire a lock with the fencing token T, and store T. The key must be free or have the caller's
+-- token, and T must be above the floor: the greatest fencing token that this server may have
+-- granted, including any that it has forgotten.
+--
+-- KEYS     1 lock, 2 fence, 3 incarnation (optional)
+-- ARGV     1 owner token, 2 TTL in ms, 3 T in us, 4 born in us (see enrol.lua)
+--          5 delta: how far T may be from the server's clock, in us
+--          6 TTL of the fence in ms
+--          7 '0' to acquire, '1' to repair, or '2' to advance to a new T on the caller's own key
+--          8 <run_id>:<born>:<replication ID> (with KEYS[3])
+-- Returns  {1, ''}      granted
+--          {0, pttl}    held
+--          {-1, bound}  T is too low
+--          {-2, now}    T is too far ahead
+--          {-3, ''}     born is 0
+--          {-4, ''}     there is no key to advance
+--          the error CHANGED if this is another server
+
+if KEYS[3] then
+  --#define INCARNATION_KEY KEYS[3]
+  --#define EXPECTED_SERVER ARGV[8]
+  --#include parts/check_server.lua
+end
+if ARGV[4] == '0' then return {-3, ''} end
+
+--#include parts/now_us.lua
+local owner = redis.call('GET', KEYS[1])
+if owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end
+local T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])
+local repair, advance = ARGV[7] == '1', ARGV[7] == '2'
+if advance and not owner then return {-4, ''} end
+
+-- The server accepts no T that is more than delta ahead of its clock. That bounds the tokens that
+-- it lost in a restart, and those that it lost because the fence expired.
+local known = tonumber(redis.call('GET', KEYS[2]) or '0')
+local floor = math.max(known, tonumber(ARGV[4]) + delta)
+if known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end
+
+if repair then
+  -- Only a repair may repeat the stored token. A key with the caller's owner token is not enough,
+  -- because an earlier holder may have chosen the same one.
+  if T < known then return {-1, string.format('%.0f', known)} end
+else
+  -- The tokens of a server that this one has replaced are older than now - delta. That bound moves
+  -- with the clock, so the reply is at least the current time, which stays above it for a while.
+  floor = math.max(floor, now - delta)
+  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end
+  -- If the clock was once ahead, the stored token may be too. Later ones follow it one by one.
+  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end
+end
+
+if not owner then
+  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+elseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then
+  redis.call('PEXPIRE', KEYS[1], ARGV[2])
+end
+-- In a repair, T may be below the floor, and must not lower it.
+redis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])
+return {1, ''}

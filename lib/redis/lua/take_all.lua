@@ -1,0 +1,24 @@
+-- Acquire several locks, or none of them. Each key must be free; in a repair, it may also have the
+-- caller's token.
+--
+-- KEYS     the locks
+-- ARGV     1 owner token, 2 TTL in ms, 3 '0' to acquire or '1' to repair
+-- Returns  {1, ''}    granted
+--          {0, pttl}  held; pttl is the longest among the held keys
+
+-- Check every key before setting any. PTTL is -2 for a missing key, and -1 for one without a TTL.
+local left
+for _, key in ipairs(KEYS) do
+  local ms = redis.call('PTTL', key)
+  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then
+    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)
+  end
+end
+if left then return {0, string.format('%.0f', left)} end
+
+for _, key in ipairs(KEYS) do
+  if redis.call('PTTL', key) < tonumber(ARGV[2]) then --\
+    redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) --\
+  end
+end
+return {1, ''}
