@@ -10,14 +10,28 @@
 --          'used'   it does not look new
 --          'new'    it looks new, and nothing was written
 
---#include parts/now_us.lua
-local shown, came, others, history = string.format('%.0f', now)
 --#include parts/incarnation.lua
-if was and born + ARGV[6] <= now then return {'votes', shown, ''} end
-local changed = last and last ~= life and string.sub(last, 1, 8) == process
-if was and not goes_on or changed or count > #lives or not was and allowed and list then
-  return {'used', shown, ''}
+
+-- Has the server lost data that it had at an earlier login? Call this after add_life().
+local function has_lost_data(old, lives, verdict)
+  local reset_now = old.born and not verdict.kept
+  local reset_before = lives.count > #lives.recent
+  local deleted = not old.born and lives.usable and lives.text
+  return reset_now or reset_before or deleted
 end
-if ARGV[7] == '' then return {'new', shown, ''} end
-born = string.format('%.0f', now - ARGV[7])
---#include parts/remember.lua
+
+local longest_lease, backdate_by = ARGV[6], ARGV[7]
+local login, old = read_login(), read_incarnation()
+-- As in enrol.lua, a client without a run_id does not change an existing incarnation.
+if old.born and login.run_id == '' then return {old.born, shown, ''} end
+
+local lives = read_lives(old)
+local verdict = judge(login, old, lives)
+-- The server may have been promoted since this client read INFO.
+local promoted = promotion_differs(login, lives)
+add_life(login, old, lives, verdict)
+
+if old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end
+if promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end
+if backdate_by == '' then return {'new', shown, ''} end
+return store(login, old, lives, string.format('%.0f', now - backdate_by))

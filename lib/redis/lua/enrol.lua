@@ -20,12 +20,35 @@
 -- set, and that INFO errorstats has no errorstat_NOPERM. While they load the file, many versions
 -- skip transactions that the default user has no permission for, and count them there.
 
---#include parts/now_us.lua
-local shown, came, others, history = string.format('%.0f', now)
---#define SETTINGS ARGV[6]
---#define CLIENT_NAME ARGV[7]
---#define COMMON_KEY ARGV[8]
---#include parts/exchange_settings.lua
 --#include parts/incarnation.lua
 --#include parts/history.lua
---#include parts/remember.lua
+
+-- Does the work of clients.lua, which saves a command. It has the same complexity limit.
+-- luacheck: push max_cyclomatic_complexity 25
+local function exchange_settings(settings, client_name, common_key)
+  local came, others
+  --#define SETTINGS settings
+  --#define CLIENT_NAME client_name
+  --#define COMMON_KEY common_key
+  --#include parts/exchange_settings.lua
+  return came, others
+end
+-- luacheck: pop
+
+local came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])
+local login, old = read_login(), read_incarnation()
+
+-- Without a run_id, a restart cannot be detected, so an existing incarnation stays as it is. The
+-- client then counts from the start of the process, if that is later: see lib/core/uptime.h.
+if old.born and login.run_id == '' then return {old.born, shown, '', came, others} end
+
+local lives = read_lives(old)
+local verdict = judge(login, old, lives)
+add_life(login, old, lives, verdict)
+local history = update_history(login, old, lives, verdict)
+
+local reply = store(login, old, lives, verdict.born)
+if reply.err then return reply end
+if came then reply[4], reply[5] = came, others end
+reply[#reply + 1] = history
+return reply

@@ -1,58 +1,118 @@
--- Sets history: the members of struct rlk_history, which docs/protocol.md describes.
+-- The history: statistics that show for how long the process had run without losing data at born.
+-- It consists of the members of struct rlk_history, separated by spaces. This script only gathers
+-- them, and lib/core/history.c evaluates them. docs/protocol.md describes each number.
+--
+-- Only the login that resets born can gather a history, because it overwrites the evidence. It
+-- stores "<run_id>:<born> <history>" in KEYS[1]:ran for later logins. A born that an older client
+-- has set has no history.
+--
+-- Needs: parts/incarnation.lua
 
-local function may(...)
+-- May the user run this command? Trying it is not harmless, because a denied command affects
+-- "loaded" in enrol.lua. The check exists since Redis 7, and raises an error for a renamed command.
+local function is_allowed(...)
   return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true
 end
-local function gather(rewound)
+
+-- The text of INFO, or nil if it is denied, incomplete, or not from the expected process.
+local function read_info(run_id)
+  if not is_allowed('INFO') then return nil end
   local info = ''
-  for part in string.gmatch('server stats cpu commandstats', '%S+') do
-    local text = redis.pcall('INFO', part)
-    if type(text) ~= 'string' then return end
+  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do
+    local text = redis.pcall('INFO', section)
+    if type(text) ~= 'string' then return nil end
     info = info .. text
   end
-  for _, field in ipairs({'run_id:' .. ARGV[1], 'hz:', 'evicted_keys:'}) do
-    if not string.find(info, '\n' .. field, 1, true) then return end
+  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do
+    if not string.find(info, '\n' .. field, 1, true) then return nil end
   end
-  local function sum(names, before, after)
-    local total = 0
-    for name in string.gmatch(names, '%S+') do
-      local field = '\n' .. (before or '') .. name .. (after or ':') .. '(%d+%.?%d*)'
-      total = total + (string.match(info, field) or 0)
-    end
-    return total
+  return info
+end
+
+-- The sum of the numbers after <prefix><name><suffix> in INFO. A missing field counts as 0.
+local function sum_fields(info, prefix, names, suffix)
+  local total = 0
+  for name in string.gmatch(names, '%S+') do
+    total = total + (string.match(info, '\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)
   end
-  local function calls(names) return sum(names, 'cmdstat_', ':calls=') end
+  return total
+end
+
+-- A new history, or nil if INFO is not available.
+local function gather_history(login, old, rewound)
+  local info = read_info(login.run_id)
+  if not info then return nil end
+  local function sum(names) return sum_fields(info, '', names, ':') end
+  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end
+
+  -- Cycles of the event loop that no client has caused are ticks of the server's timer.
   local cycles = sum('eventloop_cycles')
   local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)
-  local numbers = {sum('uptime_in_seconds'), cycles > 0 and idle + 1 or 0,
-    sum('configured_hz'), math.max(sum('hz'), sum('clients_hz')),
+  local numbers = {
+    -- The uptime, and the counters that confirm it: wakeups, hz, top hz, CPU and main CPU.
+    sum('uptime_in_seconds'),
+    cycles > 0 and idle + 1 or 0,
+    sum('configured_hz'),
+    math.max(sum('hz'), sum('clients_hz')),
     sum('used_cpu_sys used_cpu_user') * 1e6,
     sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,
-    calls('time'), calls('config|resetstat'),
-    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #ARGV[4],
+    -- Whether there were earlier logins, and whether the statistics are complete.
+    calls('time'),
+    calls('config|resetstat'),
+    -- Signs of lost data: replication, flushes, evictions and rewound.
+    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,
     calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),
-    sum('evicted_keys'), rewound and 1 or 0, was or 0}
+    sum('evicted_keys'),
+    rewound and 1 or 0,
+    -- When another process last served this data.
+    old.born or 0,
+  }
   for i, number in ipairs(numbers) do
     numbers[i] = string.format('%.0f', math.min(number, 9e15))
   end
   return table.concat(numbers, ' ')
 end
-local ran, head = KEYS[1] .. ':ran', ARGV[1] .. ':' .. born .. ' '
-if allowed and ARGV[1] ~= '' and may('SET', ran, '') and may('GET', ran) then
-  local stored = redis.pcall('GET', ran)
-  if not goes_on then
-    local deleted = not was and (old ~= '' or list or stored)
-    history = may('INFO') and gather(deleted or back or seen == life) or nil
-  elseif type(stored) == 'string' and #stored < 400 and
-    string.sub(stored, 1, #head) == head then
-    history = string.sub(stored, #head + 1)
+
+-- For a login that resets born: was data deleted or replaced? That is so if traces remain of an
+-- incarnation that cannot be read, or if the client has logged in to this very life before.
+local function was_rewound(login, old, lives, verdict, stored)
+  local deleted = not old.born and (old.text ~= '' or lives.text or stored)
+  return deleted or verdict.rolled_back or login.seen.life == login.life
+end
+
+-- The history in a stored value, or nil unless it belongs to this process and this born.
+local function parse_history(stored, head)
+  if type(stored) ~= 'string' or #stored >= 400 then return nil end
+  if string.sub(stored, 1, #head) ~= head then return nil end
+  return string.sub(stored, #head + 1)
+end
+
+-- If the client last saw another life at this address, raises the last number to that time.
+local function note_other_life(login, history)
+  if not login.seen.life or login.seen.life == login.life then return history end
+  return (string.gsub(history, '%d+$', function(other)
+    return string.format('%.0f', math.max(other, now - login.seen.ago))
+  end))
+end
+
+-- Returns the history, and stores it for 24 hours if it is new or has changed. Returns nil if there
+-- is none, or if it cannot be stored for other clients.
+local function update_history(login, old, lives, verdict)
+  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '
+  if not lives.usable or login.run_id == '' then return nil end
+  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end
+
+  local stored = redis.pcall('GET', key)
+  local history
+  if verdict.kept then
+    history = parse_history(stored, head)
+  else
+    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))
   end
-  if history and seen and seen ~= life then
-    history = string.gsub(history, '%d+$', function(other)
-      return string.format('%.0f', math.max(other, now - (tonumber(ago) or 0)))
-    end)
-  end
-  if history and head .. history ~= stored then
-    if redis.pcall('SET', ran, head .. history, 'PX', 86400000).err then history = nil end
-  end
+  if not history then return nil end
+
+  history = note_other_life(login, history)
+  if head .. history == stored then return history end
+  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end
+  return history
 end

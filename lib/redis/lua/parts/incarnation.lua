@@ -15,28 +15,109 @@
 --   - the client has seen a life of this data that is not listed, so the data was rolled back.
 -- The list then starts over too, so that other clients do not reset born for the same reason.
 
-local old = redis.call('GET', KEYS[1]) or ''
-local run, was, synced = string.match(old, '^(.-):(%d+):(%d)$')
-if was and was + 0 > now then was = shown end
-if was and ARGV[1] == '' then return {was, shown, '', came, others} end
-local list, lives = redis.pcall('GET', KEYS[1] .. ':lives'), {}
-local allowed = type(list) ~= 'table'
-for word in string.gmatch(was and allowed and list or '', '%S+') do lives[#lives + 1] = word end
-local first, count = table.remove(lives, 1), tonumber(table.remove(lives, 1) or 0)
-local process, last = string.sub(ARGV[1], 1, 8), lives[#lives]
-local life = process .. ARGV[4]
-local origin, number, seen, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')
-local back = origin and origin == first and
-  (number + 0 > count or (lives[#lives - count + number] or seen) ~= seen)
-local promoted = ARGV[4] ~= '' and allowed and
-  (not last or last ~= life and string.sub(last, 1, 8) == process)
-local whole = run == ARGV[1] or synced == '1' and ARGV[2] == '1' and ARGV[3] == '1'
-local goes_on = was and whole and not back and not promoted
-local born = goes_on and was or shown
-if was and not goes_on then count = math.max(count, 1) end
-if not goes_on or not first then first, lives = life, {} end
-if lives[#lives] ~= life then
-  count = count + 1
-  lives[#lives + 1] = life
-  if #lives > 8 then table.remove(lives, 1) end
+--#include parts/now_us.lua
+local shown = string.format('%.0f', now)
+
+-- What the client knows, from the five arguments that enrol.lua describes.
+local function read_login()
+  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}
+  login.process = string.sub(login.run_id, 1, 8)
+  login.life = login.process .. login.promotion
+
+  -- The life that the client saw last: the first life of that list, its number, and its name.
+  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')
+  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}
+  return login
+end
+
+-- The stored incarnation. Its born is nil if the key is missing or unreadable.
+local function read_incarnation()
+  local text = redis.call('GET', KEYS[1]) or ''
+  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')
+  -- A born in the future was written while the clock was ahead, and counts as now.
+  if born and tonumber(born) > now then born = shown end
+  return {text = text, run_id = run_id, born = born, synced = synced}
+end
+
+-- The stored lives, which count only together with an incarnation. They are not usable if the user
+-- has no permission for their key, or if it has another type.
+local function read_lives(old)
+  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}
+  local usable = type(text) ~= 'table'
+  if old.born and usable and text then
+    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end
+  end
+  local first = table.remove(recent, 1)
+  local count = tonumber(table.remove(recent, 1) or 0)
+  return {text = text, usable = usable, first = first, count = count, recent = recent}
+end
+
+-- Has the client seen a life of this data that the server no longer knows?
+local function was_rolled_back(login, lives)
+  local seen = login.seen
+  if not seen.first or seen.first ~= lives.first then return false end
+  if seen.number > lives.count then return true end
+  -- A life that is older than the last eight cannot be compared.
+  local listed = lives.recent[#lives.recent - lives.count + seen.number]
+  return listed ~= nil and listed ~= seen.life
+end
+
+-- Is the last listed life this process, but with another promotion?
+local function promotion_differs(login, lives)
+  local last = lives.recent[#lives.recent]
+  return last and last ~= login.life and string.sub(last, 1, 8) == login.process
+end
+
+-- Has the process been a replica since the last listed life? Without any, it may have been.
+local function was_promoted(login, lives)
+  return login.promotion ~= '' and lives.usable
+    and (#lives.recent == 0 or promotion_differs(login, lives))
+end
+
+-- Is this the same process, or one that has loaded every write of its predecessor?
+local function has_all_writes(login, old)
+  return old.run_id == login.run_id
+    or old.synced == '1' and login.synced == '1' and login.loaded == '1'
+end
+
+-- Decides whether the server has kept its data, and with it its born.
+local function judge(login, old, lives)
+  local rolled_back = was_rolled_back(login, lives)
+  local kept = old.born and has_all_writes(login, old)
+    and not rolled_back and not was_promoted(login, lives)
+  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}
+end
+
+-- Makes the current life the last one in lives. The count goes on when the list starts over, so a
+-- count above the length of the list shows that the server is not new.
+local function add_life(login, old, lives, verdict)
+  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end
+  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end
+  if lives.recent[#lives.recent] ~= login.life then
+    lives.count = lives.count + 1
+    table.insert(lives.recent, login.life)
+    if #lives.recent > 8 then table.remove(lives.recent, 1) end
+  end
+end
+
+-- Writes the incarnation and the lives if either has changed. Returns {born, now, life}, where life
+-- is '' if the lives could not be stored, or an error.
+--
+-- Two writes in one script become a transaction in the append-only file, as most locks do. A server
+-- that skips transactions when it loads the file thus loses the incarnation along with the locks.
+local function store(login, old, lives, born)
+  local text = login.run_id .. ':' .. born .. ':' .. login.synced
+  local head = lives.first .. ' ' .. lives.count .. ' '
+  local list = head .. table.concat(lives.recent, ' ')
+  local listed = lives.usable
+  if text ~= old.text or lives.usable and list ~= lives.text then
+    -- A server that is out of memory keeps the old values. That is safe, because each client then
+    -- counts from its own login.
+    local result = redis.pcall('SET', KEYS[1], text)
+    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end
+    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err
+    -- If the second write failed, repeat the first, so that there still is a transaction.
+    if not listed then redis.pcall('SET', KEYS[1], text) end
+  end
+  return {born, shown, listed and head .. login.life or ''}
 end
