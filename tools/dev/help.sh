@@ -31,7 +31,7 @@ Package
 
 Maintain
   format     format all C files with clang-format
-  lint       run clang-tidy, eslint, shellcheck, flake8, mypy, yamllint and go vet on new files
+  lint       run clang-tidy, luacheck, eslint, shellcheck, flake8, mypy, yamllint and go vet on new files
   docs       check the manual's links and examples, or regenerate the API reference
   generate   regenerate the files that are derived from the version, options, headers and Lua scripts
   clean      remove build/

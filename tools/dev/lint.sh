@@ -68,6 +68,16 @@ lint_js()
 	NODE_PATH=/usr/share/nodejs eslint --format unix "$@"
 }
 
+# lint_lua FILE... - a part uses the variables of the script that includes it. So the files are checked
+# only for syntax and layout, and the expanded scripts for everything else.
+lint_lua()
+{
+	luacheck --quiet --codes "$@" --only '[06]..' &&
+		rm -rf build/lua && mkdir -p build/lua &&
+		tools/dev/generate_scripts.py --expand build/lua &&
+		luacheck --quiet --codes --no-max-line-length build/lua
+}
+
 # lint_c FILE... - findings in headers count unless the header is exempt.
 lint_c()
 {
@@ -99,7 +109,7 @@ lint()
 {
 	local wanted bad=0
 	mapfile -t wanted < <(missing_programs shellcheck=shellcheck flake8=flake8 mypy=mypy node=nodejs \
-		yamllint=yamllint eslint=eslint clang-tidy=clang-tidy)
+		yamllint=yamllint eslint=eslint clang-tidy=clang-tidy luacheck=lua-check)
 	install_packages "${wanted[@]}"
 	{
 		lint_files '*.sh'
@@ -109,6 +119,7 @@ lint()
 	lint_files '*.py' | lint_with flake8 flake8 --max-line-length 100 || bad=1
 	lint_files '*.py' ':!test/*' ':!*/test_*' ':!*/tests/*' | lint_with mypy mypy --strict --ignore-missing-imports || bad=1
 	lint_files '*.js' '*.mjs' | lint_with eslint lint_js || bad=1
+	lint_files 'lib/*.lua' | lint_with luacheck lint_lua || bad=1
 	lint_files '*.c' '*.cc' '*.cpp' | lint_with clang-tidy lint_c || bad=1
 	lint_files '.github/*.yml' | lint_with yamllint yamllint --strict --config-data "$lint_yaml" || bad=1
 	if have actionlint; then # Debian does not have it.

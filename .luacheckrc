@@ -1,0 +1,28 @@
+-- ./dev lint runs luacheck on the scripts of lib/redis/lua, after expanding them into build/lua.
+
+std = 'lua51'
+read_globals = {
+  KEYS = {other_fields = true},
+  ARGV = {other_fields = true},
+  redis = {fields = {'acl_check_cmd', 'call', 'error_reply', 'pcall', 'sha1hex'}},
+}
+-- Servers do not provide these.
+not_globals = {'debug', 'dofile', 'io', 'loadfile', 'module', 'os', 'package', 'print', 'require'}
+max_line_length = 100
+max_cyclomatic_complexity = 10
+
+-- These scripts keep their released text, and so their digests. Each is limited to the complexity
+-- that it has, including its parts. 211 is an unused variable, and 421 is a shadowed one.
+local function allow(name, complexity, ignore)
+  files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
+end
+allow('clients', 25, {'211/history'})
+allow('extend', 11)
+allow('fenced', 22)
+allow('find_locks', 14)
+allow('join', 21)
+allow('release', 22, {'421/n'})
+allow('release_all', 28, {'421/n'})
+allow('share', 23, {'421/t'})
+allow('shared_release', 23, {'421/n', '421/t'})
+allow('take_all', 12)
