@@ -34,6 +34,11 @@ c_args_warn = cc.get_supported_arguments(
   '-Wformat=2')
 add_project_arguments(c_args_warn, language: 'c')
 
+# See lib/core/invariant.h.
+if get_option('b_sanitize') != 'none'
+  add_project_arguments('-DRLK_CHECK_INVARIANTS', language: 'c')
+endif
+
 # Their headers are not clean under -Wconversion: 'system' leaves them out of it.
 hiredis_dep = dependency('hiredis', version: '>= 0.14.1', include_type: 'system',
   static: get_option('private_hiredis'))

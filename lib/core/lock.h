@@ -100,6 +100,9 @@ struct rlk_holding {
 	uint8_t copy_rounds;	/* How often they were asked. */
 };
 
+/* Which of these two is initialized and in use. */
+enum rlk_live_member { RLK_NEITHER_LIVE, RLK_ACQUIRING_LIVE, RLK_HOLDING_LIVE };
+
 /* A client may have a hundred thousand locks, most of which wait, so a lock is small. The members
  * that an answer needs lie together at the end, beside the votes: with a thousand locks under way,
  * each further cache line is a miss. */
@@ -121,6 +124,7 @@ struct rlk_lock {
 		struct rlk_acquiring acquiring;
 		struct rlk_holding holding;
 	};
+	uint8_t live; /* enum rlk_live_member. Set only in builds that check invariants. */
 
 	/* What the user has asked for. */
 	bool user_extends, user_releases;

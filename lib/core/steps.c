@@ -24,12 +24,73 @@
 #include <string.h>
 
 #include "admission.h"
+#include "invariant.h"
 #include "local_queue.h"
 #include "lock_parts.h"
 #include "node_queue.h"
 #include "told_ttl.h"
 #include "validity.h"
 #include "votes.h"
+
+/* ---- Invariants ------------------------------------------------------------------------------ */
+
+static bool has_lease(const struct rlk_lock *lock)
+{
+	return lock->state == RLK_HELD ||
+	       (lock->state == RLK_EXTENDING && !rlk_lock_is_adopting(lock));
+}
+
+static bool state_allows(const struct rlk_lock *lock, enum rlk_next next)
+{
+	enum rlk_lock_state state = lock->state;
+	/* An idle lock can renew or release the lease of another process: rlk_lock_adopt(). */
+	bool adopts = state == RLK_IDLE && lock->attempt != NULL && lock->attempt->adopted;
+
+	switch (next) {
+	case RLK_WANT:
+		return state == RLK_IDLE && lock->attempt == NULL;
+	case RLK_TRY:
+		return state == RLK_QUEUED || state == RLK_PAUSING || state == RLK_WAITING;
+	case RLK_TRY_AGAIN:
+	case RLK_TRY_OTHER_FENCE:
+	case RLK_LOSE:
+	case RLK_HOLD:
+		return state == RLK_ACQUIRING;
+	case RLK_CONFIRM: /* A confirmation may be repeated with another fencing token. */
+		return state == RLK_WAITING || state == RLK_ACQUIRING;
+	case RLK_REQUEUE:
+	case RLK_BACK_OFF:
+		return state == RLK_WAITING;
+	case RLK_RENEW:
+		return state == RLK_HELD || adopts;
+	case RLK_RENEWED:
+		return state == RLK_EXTENDING;
+	case RLK_NOT_RENEWED: /* A lease that is known to be lost fails without a round. */
+		return state == RLK_EXTENDING || state == RLK_HELD;
+	case RLK_LOSE_LEASE:
+	case RLK_LEAVE:
+		return has_lease(lock);
+	case RLK_RELEASE:
+		return state == RLK_HELD || state == RLK_EXTENDING || adopts;
+	case RLK_RELEASE_OVER:
+		return state == RLK_RELEASING;
+	case RLK_STAY:
+	case RLK_CANCEL:
+	case RLK_END:
+		break;
+	}
+	return true;
+}
+
+/* Which member of the union must be live between two steps. An adoption initializes lock->holding
+ * only once it has succeeded. */
+static enum rlk_live_member member_for_state(const struct rlk_lock *lock)
+{
+	if (rlk_lock_wants(lock)) {
+		return RLK_ACQUIRING_LIVE;
+	}
+	return has_lease(lock) ? RLK_HOLDING_LIVE : RLK_NEITHER_LIVE;
+}
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
@@ -65,6 +126,7 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 {
 	struct rlk_lock *lock = owner;
 
+	RLK_INVARIANT(lock->live == member_for_state(lock));
 	if (request->round != lock->round.serial) {
 		if (rlk_is_bid(request)) {
 			rlk_outbid_heard(lock, node, request, answer);
@@ -96,6 +158,7 @@ static void on_answer(void *owner, unsigned node, const struct rlk_request *requ
 static void be_idle(struct rlk_lock *lock)
 {
 	lock->state = RLK_IDLE;
+	RLK_FOR_INVARIANTS(lock->live = RLK_NEITHER_LIVE);
 	rlk_timer_stop(&lock->cluster->timers, &lock->alarm);
 }
 
@@ -183,6 +246,7 @@ static void start_next(struct rlk_cluster *cluster, struct rlk_name *name)
 	name->passing = true;
 	while (name->keeper == NULL && name->waiting.first != NULL) {
 		next = rlk_local_queue_next(name);
+		RLK_INVARIANT(next->state == RLK_QUEUED);
 		until_us = rlk_local_queue_away_until_us(next);
 		if (until_us == 0) {
 			rlk_lock_run(next, rlk_step(RLK_TRY, 0));
@@ -218,6 +282,7 @@ static void resource_is_free(struct rlk_lock *lock)
 /* The acquire is over, one way or the other. */
 static void acquire_is_over(struct rlk_lock *lock, int status, uint64_t now_us)
 {
+	RLK_INVARIANT(lock->live == RLK_ACQUIRING_LIVE);
 	rlk_acquire_drop_query(lock);
 	rlk_admission_leave(lock);
 	if (status != 0) {
@@ -240,6 +305,7 @@ static void acquire_is_over(struct rlk_lock *lock, int status, uint64_t now_us)
 
 static struct rlk_step ask_for_votes(struct rlk_lock *lock, enum rlk_op op)
 {
+	RLK_INVARIANT(lock->live == RLK_ACQUIRING_LIVE);
 	rlk_admission_leave(lock);
 	lock->state = RLK_ACQUIRING;
 	return rlk_acquire_ask(lock, op);
@@ -418,6 +484,11 @@ static struct rlk_step try_again(struct rlk_lock *lock, int status)
 
 static void begin_hold(struct rlk_lock *lock, uint64_t now_us)
 {
+	/* lock->holding is about to overwrite lock->acquiring, which must own nothing by now. */
+	RLK_INVARIANT(lock->live == RLK_NEITHER_LIVE ||
+		      (lock->live == RLK_ACQUIRING_LIVE && lock->acquiring.query == NULL &&
+		       !lock->acquiring.awaits_admission));
+	RLK_FOR_INVARIANTS(lock->live = RLK_HOLDING_LIVE);
 	rlk_local_queue_keep(lock);
 	lock->state = RLK_HELD;
 	rlk_lease_begin(lock, now_us);
@@ -494,6 +565,7 @@ static void keep_remains(struct rlk_lock *lock)
 
 	rlk_attempt_detach(lock->attempt);
 	lock->state = RLK_IDLE;
+	RLK_FOR_INVARIANTS(lock->live = RLK_NEITHER_LIVE);
 	rlk_timer_set(&lock->cluster->timers, &lock->alarm, valid_us);
 	resource_is_free(lock);
 	extend_is_over(lock, REDLOCK_ELOST);
@@ -650,6 +722,8 @@ static bool hand_over(struct rlk_lock *lock, uint64_t now_us)
 	if (next == NULL) {
 		return false;
 	}
+	RLK_INVARIANT(lock->live == RLK_HOLDING_LIVE);
+	RLK_INVARIANT(next->state == RLK_QUEUED && next->attempt == NULL);
 	atomic_store(&lock->valid_until_us, 0); /* Before another lock may be told. */
 	missing = rlk_copies_missing(lock);
 	be_idle(lock);
@@ -679,6 +753,7 @@ static struct rlk_step want(struct rlk_lock *lock)
 {
 	bool waits = lock->acquiring.deadline_us != 0;
 
+	RLK_FOR_INVARIANTS(lock->live = RLK_ACQUIRING_LIVE); /* rlk_lock_acquire() has set it up. */
 	if (waits && rlk_local_queue_join(lock)) {
 		lock->state = RLK_QUEUED;
 		lock->way = REDLOCK_WAY_CLIENT;
@@ -713,6 +788,7 @@ static struct rlk_step release(struct rlk_lock *lock)
 	atomic_store(&lock->valid_until_us, 0);
 	extend_is_over(lock, REDLOCK_ECANCELED);
 	lock->state = RLK_RELEASING;
+	RLK_FOR_INVARIANTS(lock->live = RLK_NEITHER_LIVE);
 	lock->cluster->counts.released++;
 	rlk_lease_release(lock);
 	if (!rlk_local_queue_must_yield(lock)) {
@@ -827,8 +903,11 @@ static struct rlk_step carry_out(struct rlk_lock *lock, struct rlk_step step)
 
 void rlk_lock_carry_out(struct rlk_lock *lock, struct rlk_step step)
 {
+	RLK_INVARIANT(lock->live == member_for_state(lock));
 	do {
+		RLK_INVARIANT(state_allows(lock, step.next));
 		step = carry_out(lock, step);
+		RLK_INVARIANT(lock->live == member_for_state(lock));
 	} while (step.next != RLK_STAY);
 }
 
@@ -837,6 +916,7 @@ static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
 	struct rlk_lock *lock = RLK_CONTAINER_OF(timer, struct rlk_lock, alarm);
 	struct rlk_step step = {RLK_STAY, 0};
 
+	RLK_INVARIANT(lock->live == member_for_state(lock));
 	switch (lock->state) {
 	case RLK_QUEUED:
 	case RLK_PAUSING:
@@ -870,6 +950,7 @@ static void on_admission_alarm(struct rlk_timer *timer, uint64_t now_us)
 	struct rlk_lock *last = cluster->paced.last, *lock;
 
 	while ((lock = cluster->paced.first) != NULL) {
+		RLK_INVARIANT(lock->live == RLK_ACQUIRING_LIVE);
 		rlk_admission_leave(lock);
 		rlk_lock_run(lock, try_now(lock));
 		if (lock == last || rlk_admission_is_full(cluster)) {

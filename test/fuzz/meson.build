@@ -15,7 +15,7 @@ foreach name, sources : fuzz_targets
 endforeach
 
 fuzz_c_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize-recover=all',
-  '-fno-omit-frame-pointer', '-UNDEBUG']
+  '-fno-omit-frame-pointer', '-UNDEBUG', '-DRLK_CHECK_INVARIANTS']
 fuzz_link_args = ['-fsanitize=fuzzer,address,undefined']
 have_fuzz = get_option('fuzz').require(
   cc.links('#include <stddef.h>\n#include <stdint.h>\n'

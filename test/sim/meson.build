@@ -6,7 +6,9 @@ sim_sources = files(
   'server_queue.c', 'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c',
   'set_nodes.c', 'subscriber.c', 'user.c', 'world.c',
 )
-sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c',
+# This build of steps.c checks its invariants, and the linker finds it before the library's.
+sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', '../../lib/core/steps.c',
+  c_args: ['-DRLK_CHECK_INVARIANTS', '-UNDEBUG'],
   dependencies: [redlock_core_dep, check_dep])
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: [redlock_core_dep, check_dep])
 
@@ -41,6 +43,20 @@ test('calm', test_sim_chaos,
   args: '--calm',
   suite: 'sim',
   timeout: 60)
+
+# This is not a scene, because mutants run the scenes without invariants: see mutant_builder.py.
+test('broken invariants', executable('test_sim_invariants', 'test_invariants.c',
+    dependencies: sim_dep, override_options: unoptimized),
+  suite: 'sim',
+  env: patient)
+check_invariants = find_program('check_invariants.sh')
+test('invariants in the simulator', check_invariants, suite: 'sim',
+  args: ['on', test_sim_scenes, test_sim_chaos])
+if get_option('b_ndebug') == 'false'
+  test('invariants in the library', check_invariants, suite: 'sim',
+    args: [get_option('b_sanitize') == 'none' ? 'off' : 'on', redlock_lib.get_shared_lib(),
+      redlock_lib.get_static_lib()])
+endif
 
 # What the shrinker makes of the failures of a broken core. It compiles mutants, which is too slow for
 # the suite sim.

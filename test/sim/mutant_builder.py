@@ -3,6 +3,9 @@
 The patch is applied to a copy of the sources. Only the files of the core and of the simulated
 servers that it changes are compiled; linked in front of the libraries, they take the place of the
 sound ones.
+
+A mutant gets the library's build of steps.c, which checks no invariants. Otherwise, an assertion
+could end the run early and hide that the judge and the scenes miss the broken rule.
 """
 
 import os
@@ -26,11 +29,9 @@ class MutantBuilder:
         commands = self.ninja("commands", *PROGRAMS).splitlines()
         outputs = ((re.search(r" -o (\S+)", command), command) for command in commands)
         self.commands = {output.group(1): command for output, command in outputs if output}
-        library = [
-            output
-            for output in self.commands
-            if output.endswith(".o") and not output.startswith(PROGRAMS)
-        ]
+        objects = [output for output in self.commands if output.endswith(".o")]
+        self.plain_steps, checked_steps = sorted(o for o in objects if o.endswith("core_steps.c.o"))
+        library = [o for o in objects if not o.startswith(PROGRAMS) and o != checked_steps]
         self.parts = [block.split() for block in self.ninja("deps", *library).split("\n\n")]
 
     def ninja(self, tool, *targets):
@@ -54,6 +55,8 @@ class MutantBuilder:
             command = re.sub(rf"( |-I){re.escape(self.up)}", r"\1", self.commands[output])
             subprocess.run(f"{command} -w", shell=True, check=True, cwd=room)
         first = " ".join(str(room / output) for output in objects)
+        if self.plain_steps not in objects:
+            first += f" {self.plain_steps}"
         for program in PROGRAMS:
             command = self.commands[program].replace(
                 f" -o {program} ", f" -o {room / program} {first} "
