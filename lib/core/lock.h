@@ -34,7 +34,7 @@ struct rlk_vote_note {
 	uint8_t vote;	   /* enum redlock_vote */
 	uint8_t fence : 2; /* enum rlk_fence_word */
 	bool foreign : 1;  /* Its owner may be a client that notifies no other. */
-	bool left_out : 1; /* The node was too busy for the lock to join its queue. */
+	bool too_busy : 1; /* The node was too busy for the lock to join its queue. */
 	bool failed : 1;   /* It answered with an error, or must not vote. */
 	bool vanished : 1; /* Release: the key is missing, and no restart explains that. */
 	bool outdated : 1; /* The key may have changed hands since the lock joined. */

@@ -160,7 +160,7 @@ void rlk_lease_release(struct rlk_lock *lock);
 /* node_queue.c: waiting behind other clients. */
 /* May the lock wait there, and do enough nodes notify us? */
 bool rlk_node_queue_is_open(const struct rlk_lock *lock);
-/* Leave a ticket on each node, for lock->attempt. */
+/* Add a ticket to the queue on each node, for lock->attempt. */
 void rlk_node_queue_join(struct rlk_lock *lock);
 struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock);
 struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
@@ -170,9 +170,9 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 unsigned rlk_node_queue_rank(const struct rlk_lock *lock);
 /* The lock that a notification is for, or NULL. */
 struct rlk_lock *rlk_node_queue_find(struct rlk_cluster *cluster,
-				     const struct rlk_notification *call);
+				     const struct rlk_notification *notification);
 struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
-					const struct rlk_notification *call);
+					const struct rlk_notification *notification);
 /* A round that confirms is about to begin. */
 void rlk_node_queue_confirm(struct rlk_lock *lock);
 /* The node refused in such a round: may it notify us yet, which would change its vote? */

@@ -1,35 +1,36 @@
-/* node_queue.c - waiting behind other clients.
+/* node_queue.c - waiting behind other clients, in the queues on the nodes.
  *
- *   WAITING --- a node notifies us: the key is kept for us ---> ACQUIRING: confirm by a vote
+ *   WAITING --- a node has reserved the key and notifies us ---> ACQUIRING: confirm by a vote
  *    ^   |                                                        |          |
- *    |   `- the other lease must be over: join again              | lost     | won
+ *    |   `- the other lease must have expired: join again         | lost     | won
  *    `-------------------------- backoff <------------------------'          v
- *                                                                          held
+ *                                                                          HELD
  *
- * A refused client leaves a ticket on each node: since when it has waited, and the token under
- * which it will ask. A release on the node passes the key on to the first ticket whose client is
- * subscribed, for a moment, and notifies that client. No other client has to be woken, so the price
- * of a handover does not grow with the number of clients that wait.
+ * A client that is refused adds a *ticket* to the queue on each node. The ticket has the time at
+ * which the client began to wait, and the owner token of its next attempt. On a release, the node
+ * briefly reserves the key for the first ticket whose client is subscribed, and notifies that
+ * client. No other client has to wake up, so the cost of a handover does not grow with the queue.
  *
- * A key that a node keeps for us is no vote. The client that is notified confirms by an ordinary
- * round, with a start of its own, so whatever holds of a lease that was acquired holds of this one.
- * A node that refuses in that round, since it has not heard of the release yet, is asked again when
- * it notifies us; its refusal is final when our patience is over.
+ * A reservation is not a vote. The notified client confirms it in an ordinary round with its own
+ * start time, so the lease has the same guarantees as any other. A node may refuse in that round
+ * because the release has not reached it yet. It is asked again if it notifies us within a short
+ * grace period; otherwise its refusal is final.
  *
- * A notification may be lost, wrong, or a lie. Without one, the client joins again when the other
- * lease must be over. After a notification that came to nothing, the client confirms at once only
- * if a quorum notifies it. If fewer do, it waits for a growing pause, and then joins again to hear
- * all nodes. But not every node that votes has a queue for us. Where such nodes and those that keep
- * the key are a quorum, nothing short of a vote can tell, so there is one.
+ * A notification may be lost, outdated or forged. If none arrives, the client joins again when the
+ * other lease must have expired. After a *false notification*, one that did not lead to a lease,
+ * the client confirms immediately only if a quorum notifies it. Otherwise it backs off, and then
+ * joins again to get the state of all nodes. However, some voting nodes may have no queue for us.
+ * If they form a quorum together with the reservations, only a vote can show whether the lock is
+ * free, so the client confirms.
  *
- * Reservations that are no quorum must not be in the way. If a lease on the other nodes rules out a
- * quorum, the client does not join again while that lasts, because every join renews a reservation
- * on a node that the holder may need. Otherwise waiters have split the reservations, and each gives
- * its own back, so that they all pass to the oldest ticket.
+ * Reservations on less than a quorum must not block other clients. While a lease on the other nodes
+ * rules out a quorum, the client does not join again, because every join renews a reservation on a
+ * node that the holder may need. If there is no such lease, waiting clients have split the
+ * reservations. Each then releases its own, so that they all pass to the oldest ticket.
  *
- * Notifications come on a second connection to each node, which is opened when a lock wants to wait
- * in a queue for the first time, and again whenever it breaks. Without it the node cannot notify
- * us, so no lock waits there; and what the node sent before has to be asked for. */
+ * Notifications arrive on a second connection to each node, which is opened when a lock first needs
+ * a queue, and reopened whenever it breaks. No lock joins a node's queue while that connection is
+ * down. Once it is back, waiting locks join again, because they may have missed notifications. */
 #include "node_queue.h"
 
 #include <stdio.h>
@@ -41,22 +42,21 @@
 #include "validity.h"
 #include "votes.h"
 
-/* When a lease ends without a release, the clients in the queue do not come all at once. */
-#define RANK_US 25000
-#define RANK_MOST_US 15000000
-/* After a false notification, the next one is followed up after this time, doubled for each false
- * one, at most MISLED_MOST times. */
-#define MISLED_US 10000
-#define MISLED_MOST 7
-/* The wait before a new look, if it is not known how long the other lease lasts. */
-#define UNKNOWN_US 1000000
-/* A node that refuses us in its queue is asked for it again after this. */
-#define NO_LINE_US 10000000
-/* A node that had too much to do to be joined is tried again after this. */
-#define JOIN_AGAIN_US 100000
+/* The delay per position in the queue, so that clients do not all retry when a lease expires. */
+#define STAGGER_US 25000
+#define STAGGER_MAX_US 15000000
+/* The delay before a doubtful notification is checked. It doubles with each false notification. */
+#define RECHECK_US 10000
+#define RECHECK_MAX_DOUBLINGS 7
+/* The delay before joining again if the other lease's remaining TTL is unknown. */
+#define UNKNOWN_TTL_US 1000000
+/* How long a node's queue is avoided after a join has failed with an error. */
+#define QUEUE_ERROR_RETRY_US 10000000
+/* The delay before retrying a node that had too many pending requests for a join. */
+#define BUSY_RETRY_US 100000
 /* How long a node reserves the key for us: enough to confirm, even on a busy machine. */
-#define KEEP_MIN_MS 100
-#define KEEP_MAX_MS 1000
+#define RESERVATION_MIN_MS 100
+#define RESERVATION_MAX_MS 1000
 
 /* ---- Subscriptions --------------------------------------------------------------------------- */
 
@@ -106,8 +106,7 @@ void rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why
 	}
 }
 
-/* Would a majority notify us? */
-static bool enough_notify(const struct rlk_cluster *cluster)
+static bool quorum_can_notify(const struct rlk_cluster *cluster)
 {
 	uint64_t now_us = rlk_now(cluster);
 	uint32_t nodes = 0;
@@ -121,9 +120,9 @@ static bool enough_notify(const struct rlk_cluster *cluster)
 
 /* ---- Joining --------------------------------------------------------------------------------- */
 
-/* Since when the lock has waited, by a clock that all clients share: the median of the nodes'
+/* Returns when the lock began to wait, on a clock that all clients share: the median of the nodes'
  * clocks. */
-static uint64_t since_us(const struct rlk_lock *lock)
+static uint64_t wait_start_us(const struct rlk_lock *lock)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
 	uint64_t clocks[RLK_NODES_MAX], now_us = rlk_now(cluster);
@@ -140,63 +139,63 @@ static uint64_t since_us(const struct rlk_lock *lock)
 	return rlk_kth(clocks, count, count / 2 + 1) - (now_us - lock->asked_us);
 }
 
-static uint16_t keep_ms(const struct rlk_lock *lock)
+static uint16_t reservation_ms(const struct rlk_lock *lock)
 {
-	uint64_t ms = KEEP_MIN_MS + 8 * rlk_nodes_rtt_us(lock->cluster) / 1000;
+	uint64_t ms = RESERVATION_MIN_MS + 8 * rlk_nodes_rtt_us(lock->cluster) / 1000;
 
-	ms = ms > KEEP_MAX_MS ? KEEP_MAX_MS : ms;
+	ms = ms > RESERVATION_MAX_MS ? RESERVATION_MAX_MS : ms;
 	return (uint16_t)(ms > lock->config.ttl_ms ? lock->config.ttl_ms : ms);
 }
 
-static void draw_ticket(struct rlk_lock *lock)
+static void create_ticket(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
 	if (lock->acquiring.queued_since_us == 0) {
-		lock->acquiring.queued_since_us = since_us(lock);
+		lock->acquiring.queued_since_us = wait_start_us(lock);
 	}
 	cluster->tickets += cluster->tickets + 1 == 0 ? 2 : 1;
 	lock->attempt->ticket = (struct rlk_ticket){
 		.since_us = lock->acquiring.queued_since_us,
 		.seq = cluster->tickets,
-		.keep_ms = keep_ms(lock),
+		.keep_ms = reservation_ms(lock),
 	};
 }
 
 static void join_later(struct rlk_node *node, uint64_t now_us)
 {
 	if (node->join_us == RLK_NEVER) {
-		node->join_us = rlk_later(now_us, JOIN_AGAIN_US);
+		node->join_us = rlk_later(now_us, BUSY_RETRY_US);
 		rlk_node_wake_by(node, node->join_us);
 	}
 }
 
-static void join_at(struct rlk_lock *lock, struct rlk_node *node, uint64_t now_us)
+static void join_node(struct rlk_lock *lock, struct rlk_node *node, uint64_t now_us)
 {
 	uint32_t bit = UINT32_C(1) << node->index;
-	/* A node that would notify us can be asked, unless it has too much to do. */
-	bool left_out = (rlk_lists_nodes(&lock->round.lists) & bit) != 0 &&
+	/* For a node that can notify us, sending fails only if too many requests are pending. */
+	bool too_busy = (rlk_lists_nodes(&lock->round.lists) & bit) != 0 &&
 			rlk_node_may_notify(node, now_us) &&
 			rlk_votes_ask(lock, bit, RLK_OP_JOIN, now_us) == 0;
 
-	lock->votes[node->index].left_out = left_out;
-	if (left_out) {
+	lock->votes[node->index].too_busy = too_busy;
+	if (too_busy) {
 		join_later(node, now_us);
 	}
 }
 
-static void join(struct rlk_lock *lock)
+static void join_all_nodes(struct rlk_lock *lock)
 {
 	unsigned i;
 
 	lock->acquiring.notified = 0;
 	lock->acquiring.probe_first = false;
 	rlk_votes_open(lock, rlk_now(lock->cluster));
-	/* By then each node has told how long it will be, or will not tell. */
+	/* By then, each node has either reported the remaining TTL or timed out. */
 	lock->round.until_us =
 		rlk_later(lock->round.start_us, rlk_us(lock->cluster->config.node_timeout_ms));
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		join_at(lock, &lock->cluster->nodes[i], lock->round.start_us);
+		join_node(lock, &lock->cluster->nodes[i], lock->round.start_us);
 	}
 	rlk_lock_wake_at(lock, lock->round.until_us);
 }
@@ -205,35 +204,35 @@ bool rlk_node_queue_is_open(const struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
-	/* These locks poll. Under a program's own token a notification could be meant for an
-	 * earlier attempt; a node reserves only one key, not several; and readers go in
-	 * together. */
+	/* These locks poll instead. With a token that the program has chosen, a notification could
+	 * be meant for an earlier attempt. A node also reserves just one key for one owner, which
+	 * suits neither a lock on several resources nor readers. */
 	if (lock->acquiring.deadline_us == 0 || cluster->config.in_pauses ||
 	    lock->config.token_len > 0 || rlk_is_several(lock->name) || lock->config.shared) {
 		return false;
 	}
 	subscribe_to_all(cluster);
-	return enough_notify(cluster);
+	return quorum_can_notify(cluster);
 }
 
 void rlk_node_queue_join(struct rlk_lock *lock)
 {
-	draw_ticket(lock);
+	create_ticket(lock);
 	lock->way = REDLOCK_WAY_LINE;
 	lock->acquiring.retries = true;
-	join(lock);
+	join_all_nodes(lock);
 }
 
-/* Too few nodes let us wait in their queues: leave them all, and try again in growing pauses. */
+/* Too few nodes have a usable queue, so leave all queues and poll with backoff. */
 static struct rlk_step leave_queues(const struct rlk_lock *lock)
 {
 	rlk_trace(lock->cluster, "too few nodes have a queue: polling");
 	return rlk_step(RLK_BACK_OFF, 0);
 }
 
-/* Nodes that can vote, and in whose queue the lock is not: they may be free without notifying
- * us. */
-static uint32_t not_joined(const struct rlk_lock *lock)
+/* Returns the voting nodes whose queue the lock has not joined. The key may become free there
+ * without a notification. */
+static uint32_t unjoined_voters(const struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 	uint32_t nodes = 0;
@@ -241,22 +240,22 @@ static uint32_t not_joined(const struct rlk_lock *lock)
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		const struct rlk_node *node = &lock->cluster->nodes[i];
-		bool joined = rlk_node_may_notify(node, now_us) && !lock->votes[i].left_out;
+		bool joined = rlk_node_may_notify(node, now_us) && !lock->votes[i].too_busy;
 
 		nodes |= (uint32_t)(!joined && rlk_node_may_vote(node, now_us)) << i;
 	}
 	return nodes;
 }
 
-/* A lease is longer than a reservation. */
+/* Has the node reported a key whose TTL is too long for a reservation? */
 static bool shows_lease(const struct rlk_lock *lock, unsigned node)
 {
 	return lock->votes[node].vote == REDLOCK_VOTE_HELD &&
 	       lock->votes[node].remaining_ms > 2 * (int64_t)lock->attempt->ticket.keep_ms;
 }
 
-/* The nodes that have shown a lease, and no change since.
- * @until_us is lowered to when the first of those keys expires. */
+/* Returns the nodes that have reported a lease, and no change since. Lowers @until_us to the time
+ * at which the first of those keys expires. */
 static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64_t *until_us)
 {
 	uint32_t nodes = 0;
@@ -276,8 +275,9 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
 	return nodes & ~lock->acquiring.notified;
 }
 
-/* Do the keys on @leased rule out a quorum for us, while their owner lacks other nodes? If they
- * are a quorum, that must have been so when we joined: a later change means a release. */
+/* Do the keys on @leased rule out a quorum for us, while their owner is missing its key on other
+ * nodes? If @leased is itself a quorum, only keys that were already missing when we joined count,
+ * because a key that disappears later indicates a release. */
 static bool holder_needs_others(const struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 {
 	const struct rlk_lists *lists = &lock->cluster->lists;
@@ -292,8 +292,9 @@ static bool holder_needs_others(const struct rlk_lock *lock, uint32_t leased, ui
 	return leased != 0 && lacks_nodes && !rlk_lists_agree(lists, others);
 }
 
-/* If the holder needs the other nodes, wait on without joining there. */
-static bool stand_back(struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
+/* Returns true if the holder needs the other nodes, so that the lock must wait without joining
+ * their queues again. */
+static bool yield_to_holder(struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 {
 	unsigned i;
 
@@ -303,7 +304,7 @@ static bool stand_back(struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 	/* A foreign holder may release without a notification. */
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		if ((leased >> i & 1) != 0 && lock->votes[i].foreign) {
-			join_at(lock, &lock->cluster->nodes[i], now_us);
+			join_node(lock, &lock->cluster->nodes[i], now_us);
 		}
 	}
 	return true;
@@ -311,27 +312,28 @@ static bool stand_back(struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 
 struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_US);
+	uint64_t now_us = rlk_now(lock->cluster), until_us = rlk_later(now_us, UNKNOWN_TTL_US);
 	uint32_t notified = lock->acquiring.notified, leased = find_leased(lock, now_us, &until_us);
 
-	if (!enough_notify(lock->cluster)) {
+	if (!quorum_can_notify(lock->cluster)) {
 		return leave_queues(lock);
 	}
-	if (notified != 0 && rlk_lists_agree(&lock->cluster->lists, notified | not_joined(lock))) {
+	if (notified != 0 &&
+	    rlk_lists_agree(&lock->cluster->lists, notified | unjoined_voters(lock))) {
 		return rlk_step(RLK_CONFIRM, 0);
 	}
-	if (stand_back(lock, leased, now_us)) {
+	if (yield_to_holder(lock, leased, now_us)) {
 		rlk_lock_wake_at(lock, until_us);
 		return rlk_step(RLK_STAY, 0);
 	}
 	if (notified != 0) {
 		return rlk_step(RLK_REQUEUE, 0);
 	}
-	join(lock);
+	join_all_nodes(lock);
 	return rlk_step(RLK_STAY, 0);
 }
 
-static void join_all(struct rlk_node *node, uint64_t now_us)
+static void rejoin_waiting_locks(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
 
@@ -341,7 +343,7 @@ static void join_all(struct rlk_node *node, uint64_t now_us)
 		}
 		lock->votes[node->index].outdated = true;
 		if (!rlk_admission_wait(lock)) {
-			join_at(lock, node, now_us);
+			join_node(lock, node, now_us);
 		}
 	}
 }
@@ -352,13 +354,13 @@ void rlk_node_join_again(struct rlk_node *node, uint64_t now_us)
 
 	node->join_us = RLK_NEVER;
 	if (!rlk_node_may_notify(node, now_us)) {
-		node->joins_when_trusted |= node->suspect; /* Else all join when it is up again. */
+		node->joins_when_trusted |= node->suspect; /* Otherwise they join on reconnect. */
 		return;
 	}
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
-		if (lock->state == RLK_WAITING && lock->votes[node->index].left_out &&
+		if (lock->state == RLK_WAITING && lock->votes[node->index].too_busy &&
 		    !lock->acquiring.awaits_admission) {
-			join_at(lock, node, now_us);
+			join_node(lock, node, now_us);
 		}
 	}
 }
@@ -370,27 +372,28 @@ void rlk_node_subscribed(struct rlk_node *node)
 	rlk_retry_reset(&node->listen);
 	/* A suspect node is not asked: the locks join once it answers again. */
 	node->joins_when_trusted = node->suspect;
-	/* Notifications that it sent before did not reach us. */
-	join_all(node, rlk_now(node->cluster));
+	/* Any notifications that the node sent before now were lost. */
+	rejoin_waiting_locks(node, rlk_now(node->cluster));
 }
 
 /* ---- In the queue ---------------------------------------------------------------------------- */
 
-/* The lock's position in the queue, as the median of the nodes. @foreign: most nodes say that the
- * holder may notify no client. A single node that says anything else changes neither. */
+/* Returns the lock's position in the queue, as the median over the nodes. Sets @foreign if most
+ * nodes report a holder that may release without a notification. A single node that disagrees
+ * affects neither result. */
 static unsigned rank_of(const struct rlk_lock *lock, bool *foreign)
 {
 	uint64_t ranks[RLK_NODES_MAX];
-	unsigned i, known = 0, strangers = 0;
+	unsigned i, known = 0, foreign_count = 0;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		if (lock->votes[i].vote != REDLOCK_VOTE_HELD) {
 			continue;
 		}
 		ranks[known++] = lock->votes[i].rank;
-		strangers += lock->votes[i].foreign;
+		foreign_count += lock->votes[i].foreign;
 	}
-	*foreign = 2 * strangers > known;
+	*foreign = 2 * foreign_count > known;
 	return known == 0 ? 0 : (unsigned)rlk_kth(ranks, known, (known + 1) / 2);
 }
 
@@ -401,75 +404,75 @@ unsigned rlk_node_queue_rank(const struct rlk_lock *lock)
 	return rank_of(lock, &foreign);
 }
 
-/* After a notification that is not believed, the client looks in a while, which is longer each
- * time. */
-static uint64_t look_after_call_us(const struct rlk_lock *lock)
+/* Returns when to check on a notification that is not confirmed immediately. */
+static uint64_t recheck_time_us(const struct rlk_lock *lock)
 {
 	return rlk_later(rlk_now(lock->cluster),
-			 (uint64_t)MISLED_US << lock->acquiring.false_notifications);
+			 (uint64_t)RECHECK_US << lock->acquiring.false_notifications);
 }
 
 /* A holder that follows another protocol releases without a notification. So the first client in
  * the queue polls. The clients behind it poll too, since the first may have given up or died, but
  * less often the further back they are. */
-static uint64_t look_us(const struct rlk_lock *lock, unsigned rank)
+static uint64_t poll_interval_us(const struct rlk_lock *lock, unsigned rank)
 {
-	uint64_t most_us = (rank + 1) * rlk_us(lock->cluster->config.retry_max_ms);
+	uint64_t max_us = (rank + 1) * rlk_us(lock->cluster->config.retry_max_ms);
 
-	most_us = most_us > RANK_MOST_US ? RANK_MOST_US : most_us;
-	return most_us / 2 + rlk_random(&lock->cluster->random) % (most_us / 2 + 1);
+	max_us = max_us > STAGGER_MAX_US ? STAGGER_MAX_US : max_us;
+	return max_us / 2 + rlk_random(&lock->cluster->random) % (max_us / 2 + 1);
 }
 
-/* When a quorum may be free. A node that has not said how long the other lease lasts there, if only
- * because it could not be asked, may be free at any time. */
-static uint64_t free_again_us(const struct rlk_lock *lock)
+/* Returns the time until a quorum may be free. A node that has not reported a remaining TTL, for
+ * example because it could not be asked, may become free at any time. */
+static uint64_t time_until_free_us(const struct rlk_lock *lock)
 {
-	uint64_t left_us[RLK_NODES_MAX];
+	uint64_t remaining_us[RLK_NODES_MAX];
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
 		const struct rlk_vote_note *note = &lock->votes[i];
 
-		left_us[i] = note->vote == REDLOCK_VOTE_HELD && note->remaining_ms > 0
-				     ? rlk_us((uint64_t)note->remaining_ms + 1)
-				     : UNKNOWN_US;
+		remaining_us[i] = note->vote == REDLOCK_VOTE_HELD && note->remaining_ms > 0
+					  ? rlk_us((uint64_t)note->remaining_ms + 1)
+					  : UNKNOWN_TTL_US;
 	}
-	return rlk_lists_kth(&lock->round.lists, left_us, UINT32_MAX);
+	return rlk_lists_kth(&lock->round.lists, remaining_us, UINT32_MAX);
 }
 
-/* Join again when the other lease must be over, one client after the other: its holder may have
- * died. */
-static void plan(struct rlk_lock *lock)
+/* Set the alarm to join again when the other lease must have expired, in case its holder has
+ * crashed. Clients further back in the queue wait longer. */
+static void schedule_rejoin(struct rlk_lock *lock)
 {
-	uint64_t now_us = rlk_now(lock->cluster), free_us = free_again_us(lock);
-	uint64_t later_us, at_us;
-	bool foreign, after_call;
+	uint64_t now_us = rlk_now(lock->cluster), free_us = time_until_free_us(lock);
+	uint64_t stagger_us, at_us;
+	bool foreign, rechecks;
 	unsigned rank;
 
 	rank = rank_of(lock, &foreign);
-	later_us = rank * (uint64_t)RANK_US;
-	later_us = later_us > RANK_MOST_US ? RANK_MOST_US : later_us;
+	stagger_us = rank * (uint64_t)STAGGER_US;
+	stagger_us = stagger_us > STAGGER_MAX_US ? STAGGER_MAX_US : stagger_us;
 	if (foreign) {
-		uint64_t pause_us = look_us(lock, rank);
+		uint64_t pause_us = poll_interval_us(lock, rank);
 		free_us = pause_us < free_us ? pause_us : free_us;
 	}
-	at_us = rlk_later(now_us, rlk_later(free_us, later_us));
-	after_call = lock->acquiring.notified != 0 && look_after_call_us(lock) < at_us;
-	/* A node notified us before the answers came. */
-	at_us = after_call ? look_after_call_us(lock) : at_us;
-	/* More answers can only make it sooner; and so can a notification. */
+	at_us = rlk_later(now_us, rlk_later(free_us, stagger_us));
+	rechecks = lock->acquiring.notified != 0 && recheck_time_us(lock) < at_us;
+	/* A notification that arrived before the replies may need an earlier check. */
+	at_us = rechecks ? recheck_time_us(lock) : at_us;
+	/* Once the alarm is scheduled, replies and notifications can only make it earlier. */
 	if (lock->alarm.at_us == lock->round.until_us || at_us < lock->alarm.at_us) {
 		lock->acquiring.false_notifications =
 			(uint8_t)(lock->acquiring.false_notifications +
-				  (after_call &&
-				   lock->acquiring.false_notifications < MISLED_MOST));
+				  (rechecks &&
+				   lock->acquiring.false_notifications < RECHECK_MAX_DOUBLINGS));
 		rlk_lock_wake_at(lock, at_us);
 	}
 }
 
-/* A node has reserved the key: confirm at once. After a false notification, or if the holder may
- * need that node, confirm only if a quorum has notified us, and else look again after a while. */
-static struct rlk_step consider(struct rlk_lock *lock)
+/* A node has reserved the key, which is normally confirmed immediately. After a false notification,
+ * or if the holder may need that node, confirm only if a quorum has notified us, and otherwise
+ * schedule a recheck. */
+static struct rlk_step confirm_or_recheck(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster), at_us = RLK_NEVER;
 
@@ -478,26 +481,26 @@ static struct rlk_step consider(struct rlk_lock *lock)
 	    rlk_lists_agree(&lock->round.lists, lock->acquiring.notified)) {
 		return rlk_step(RLK_CONFIRM, 0);
 	}
-	at_us = look_after_call_us(lock);
+	at_us = recheck_time_us(lock);
 	if (at_us < lock->alarm.at_us) {
 		lock->acquiring.false_notifications =
 			(uint8_t)(lock->acquiring.false_notifications +
-				  (lock->acquiring.false_notifications < MISLED_MOST));
+				  (lock->acquiring.false_notifications < RECHECK_MAX_DOUBLINGS));
 		rlk_lock_wake_at(lock, at_us);
 	}
 	return rlk_step(RLK_STAY, 0);
 }
 
-static struct rlk_step heard_error(struct rlk_lock *lock, unsigned node,
-				   const struct rlk_request *request,
-				   const struct rlk_answer *answer)
+static struct rlk_step on_join_error(struct rlk_lock *lock, unsigned node,
+				     const struct rlk_request *request,
+				     const struct rlk_answer *answer)
 {
 	struct rlk_node *at = &lock->cluster->nodes[node];
 
-	at->no_queue_until_us = rlk_later(rlk_now(lock->cluster), NO_LINE_US);
+	at->no_queue_until_us = rlk_later(rlk_now(lock->cluster), QUEUE_ERROR_RETRY_US);
 	snprintf(at->no_queue_why, RLK_NODE_ERROR_MAX, "%.*s", (int)answer->text_len, answer->text);
 	rlk_votes_note_failure(lock, node, RLK_ERROR, request);
-	return enough_notify(lock->cluster) ? rlk_step(RLK_STAY, 0) : leave_queues(lock);
+	return quorum_can_notify(lock->cluster) ? rlk_step(RLK_STAY, 0) : leave_queues(lock);
 }
 
 struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
@@ -514,7 +517,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 	case RLK_YES:
 		rlk_votes_note(lock, node, RLK_VOTE_YES, REDLOCK_VOTE_GRANTED, request);
 		lock->acquiring.notified |= UINT32_C(1) << node;
-		step = consider(lock);
+		step = confirm_or_recheck(lock);
 		break;
 	case RLK_NO:
 		rlk_votes_note_remaining(lock, node, answer->remaining_ms);
@@ -525,7 +528,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 		lock->name->contended = true;
 		break;
 	case RLK_ERROR:
-		step = heard_error(lock, node, request, answer);
+		step = on_join_error(lock, node, request, answer);
 		break;
 	default:
 		rlk_votes_note_failure(lock, node, answer->kind, request);
@@ -536,7 +539,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 		if (lock->round.no != 0) {
 			rlk_votes_note_why(lock, REDLOCK_EHELD);
 		}
-		plan(lock);
+		schedule_rejoin(lock);
 	}
 	return step;
 }
@@ -546,7 +549,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 void rlk_node_queue_confirm(struct rlk_lock *lock)
 {
 	lock->acquiring.notified = lock->acquiring.may_notify = 0;
-	/* The time for the holder's release to reach all nodes. */
+	/* The grace period, in which the holder's release should reach all nodes. */
 	lock->acquiring.confirm_until_us =
 		rlk_later(rlk_now(lock->cluster), rlk_nodes_patience_us(lock->cluster));
 }
@@ -558,8 +561,8 @@ bool rlk_node_queue_may_notify_yet(struct rlk_lock *lock, unsigned node)
 	if (lock->acquiring.confirm_until_us == 0) {
 		return false;
 	}
-	if ((lock->acquiring.notified & bit) != 0) { /* It has notified us while its refusal was on
-						      * its way. */
+	if ((lock->acquiring.notified & bit) != 0) {
+		/* The notification overtook the refusal. */
 		lock->acquiring.notified &= ~bit;
 		rlk_votes_ask(lock, bit, RLK_OP_ACQUIRE, rlk_now(lock->cluster));
 	} else {
@@ -584,30 +587,30 @@ void rlk_node_queue_patience_over(struct rlk_lock *lock)
 /* ---- Notifications --------------------------------------------------------------------------- */
 
 struct rlk_lock *rlk_node_queue_find(struct rlk_cluster *cluster,
-				     const struct rlk_notification *call)
+				     const struct rlk_notification *notification)
 {
 	struct rlk_name *name = NULL;
 	struct rlk_lock *lock;
 
-	while ((name = rlk_name_next(cluster, call->name, name)) != NULL) {
+	while ((name = rlk_name_next(cluster, notification->name, name)) != NULL) {
 		lock = name->keeper;
-		if (lock != NULL && lock->attempt != NULL && call->seq != 0 &&
-		    lock->attempt->ticket.seq == call->seq) {
+		if (lock != NULL && lock->attempt != NULL && notification->seq != 0 &&
+		    lock->attempt->ticket.seq == notification->seq) {
 			return lock;
 		}
 	}
 	return NULL;
 }
 
-/* The node keeps the key for us. */
-static struct rlk_step is_kept(struct rlk_lock *lock, unsigned node)
+/* The node has reserved the key for this lock. */
+static struct rlk_step on_reservation(struct rlk_lock *lock, unsigned node)
 {
 	uint32_t bit = UINT32_C(1) << node;
 
 	switch (lock->state) {
 	case RLK_WAITING:
 		lock->acquiring.notified |= bit;
-		return consider(lock);
+		return confirm_or_recheck(lock);
 	case RLK_ACQUIRING:
 		if ((lock->acquiring.may_notify & bit) != 0 &&
 		    lock->acquiring.confirm_until_us != 0) {
@@ -632,19 +635,19 @@ static struct rlk_step is_kept(struct rlk_lock *lock, unsigned node)
 }
 
 struct rlk_step rlk_node_queue_notified(struct rlk_lock *lock, unsigned node,
-					const struct rlk_notification *call)
+					const struct rlk_notification *notification)
 {
 	uint64_t at_us, earliest_us;
 
-	if (call->yours) {
-		return is_kept(lock, node);
+	if (notification->yours) {
+		return on_reservation(lock, node);
 	}
 	if (lock->state == RLK_WAITING) {
 		lock->votes[node].outdated = true;
-		/* A node that notifies us again and again must not make us ask all the time. */
+		/* Limit the rate of joins, in case a node sends a flood of notifications. */
 		earliest_us =
 			rlk_later(lock->round.start_us, rlk_us(lock->attempt->ticket.keep_ms));
-		at_us = rlk_later(rlk_now(lock->cluster), rlk_us(call->in_ms));
+		at_us = rlk_later(rlk_now(lock->cluster), rlk_us(notification->in_ms));
 		at_us = at_us > earliest_us ? at_us : earliest_us;
 		if (at_us < lock->alarm.at_us) {
 			rlk_lock_wake_at(lock, at_us);

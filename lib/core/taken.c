@@ -1,38 +1,40 @@
-/* taken.c - the option unless_held: end an acquire if another owner has the lock.
+/* taken.c - the option unless_held: fail an acquire if the lock is taken, which means that another
+ * owner has won it.
  *
  * Several machines ask for the lock in order to run one job. The job must not run twice, and if it
  * runs nowhere, some machine has to report an error.
  *
- * A refusal does not show that another machine has won, since simultaneous attempts split the
- * votes. So after the first failed attempt the lock looks at the nodes, in growing pauses, and goes
- * on trying until it finds a *rival*: another owner whose keys may be a quorum. Then the lock is
- * *held back*. It makes no attempt and leaves the queues, and later looks decide:
+ * A refusal does not prove that another machine has won, because simultaneous attempts split the
+ * votes. So after its first failed attempt, the lock reads the key on all nodes at increasing
+ * intervals. Each such survey is called a *look*. The lock keeps trying until a look finds a
+ * *rival*: another owner whose keys may form a quorum. The lock is then *held back*, which means
+ * that it leaves the queues and starts no attempt. Later looks decide the outcome:
  *
- *   the rival is on a quorum twice, and has lasted a node timeout      REDLOCK_EHELD
- *   it is gone before a node timeout has passed                        try again
- *   it is gone later, without having been seen on a quorum             REDLOCK_ENOQUORUM
+ *   the rival is seen on a quorum twice, and outlasts a node timeout     REDLOCK_EHELD
+ *   it disappears within a node timeout                                  try again
+ *   it disappears later, without having been seen on a quorum            REDLOCK_ENOQUORUM
  *
- * If the rival may have early votes, the last two rows allow a connect timeout more.
+ * If the rival may have early votes, the last two rows add a connect timeout to that limit. In the
+ * third case, the rival may have held the lock and run the job while some nodes were down or had
+ * restarted, so acquiring the lock afterward could run the job again.
  *
- * While nodes are down, the keys of several owners may each be a quorum. The lock records the age
- * of all these *candidates* and takes the oldest as its rival, because a series of short attempts
- * could otherwise hide a lease for as long as it lasts.
+ * While nodes are down, the keys of several owners may each form a quorum. The lock records the age
+ * of all these *candidates* and chooses the oldest as its rival, because a series of short attempts
+ * could otherwise hide a lease until it expires.
  *
- * Keys on a quorum prove an attempt, not a win: the answers may have come too late. A lost attempt
- * is normally released within a node timeout, but a release can be delayed for any time. Therefore
- * a lock gives up only if its own keys could no longer make a quorum when the deciding look began.
- * At that moment the rival's keys were a quorum, so the rival can give up only later than this lock
- * does, and the last machine never gives up. If its connections broke during an attempt, a lock can
- * never be sure of that, and gives up only for a rival that has outlasted the longest TTL.
+ * Keys on a quorum prove an attempt, not a win, because the replies may have arrived too late. A
+ * failed attempt is normally released within a node timeout, but a release can be delayed
+ * indefinitely. Therefore a lock gives up only if its own keys could no longer form a quorum when
+ * the deciding look began. At that moment the rival's keys were a quorum, so the rival can give up
+ * only later than this lock does, and the last machine never gives up. A lock whose connections
+ * broke during an attempt cannot be sure about its own keys, so it gives up only for a rival that
+ * has outlasted the longest TTL.
  *
- * In the third case the rival may have held the lock and run the job while some nodes were down or
- * had restarted. To win the lock afterwards would run the job again.
- *
- * For the same reason, a look that fails does not mean that there is no rival. If too few nodes
- * show what has refused the lock, or what has become of the rival, the lock is *blind*. It is held
- * back until a look succeeds, and fails with REDLOCK_ENOQUORUM if that has taken much of a TTL and
- * the keys are gone. It also fails if the nodes answer with errors for a node timeout, since a
- * missing permission, for example, does not go away by waiting. */
+ * A failed look does not mean that there is no rival. If too few nodes show which key caused the
+ * refusal, or what has happened to the rival, the lock is *blind*, and is held back until a look
+ * succeeds. If half a TTL has passed by then and the keys have disappeared, the acquire fails with
+ * REDLOCK_ENOQUORUM. It also fails if the nodes reply with errors for a node timeout, because
+ * waiting does not fix a missing permission, for example. */
 #include "taken.h"
 
 #include "hash.h"
@@ -40,7 +42,7 @@
 #include "validity.h"
 #include "votes.h"
 
-/* Pauses between two looks at the nodes. */
+/* The interval between two looks doubles from the minimum to the maximum. */
 #define LOOK_MIN_US 2000
 #define LOOK_MAX_US 500000
 
@@ -51,7 +53,7 @@ static struct rlk_taken_look *look_of(struct rlk_survey *survey)
 
 /* ---- Which owner has the key? ---------------------------------------------------------------- */
 
-static bool is_text(const struct rlk_finding *finding, const char *text, size_t len)
+static bool has_owner(const struct rlk_finding *finding, const char *text, size_t len)
 {
 	return finding->owner_len == len && memcmp(finding->owner, text, len) == 0;
 }
@@ -63,26 +65,26 @@ static bool is_ours(const struct rlk_taken_look *look, unsigned node)
 	const struct rlk_lock *lock = look->taken->lock;
 
 	return (lock->config.token_len > 0 &&
-		is_text(finding, lock->config.token, lock->config.token_len)) ||
+		has_owner(finding, lock->config.token, lock->config.token_len)) ||
 	       (lock->attempt != NULL &&
-		is_text(finding, lock->attempt->token, lock->attempt->token_len)) ||
+		has_owner(finding, lock->attempt->token, lock->attempt->token_len)) ||
 	       rlk_attempt_owed_part(&lock->cluster->nodes[node], look->taken->key, finding->owner,
 				     finding->owner_len);
 }
 
-/* Does another owner have the key on this node? A key without a TTL is no lock, and the value that
- * stands for readers does not show that one of them has a quorum. */
-static bool is_another(const struct rlk_taken_look *look, unsigned node)
+/* Does another owner have the key on this node? A key without a TTL is not a lock, and the readers'
+ * shared value does not prove that any one reader has a quorum. */
+static bool has_other_owner(const struct rlk_taken_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
 
 	return finding->held && finding->remaining_ms >= 0 &&
-	       !is_text(finding, REDLOCK_OWNER_READERS, sizeof REDLOCK_OWNER_READERS - 1) &&
+	       !has_owner(finding, REDLOCK_OWNER_READERS, sizeof REDLOCK_OWNER_READERS - 1) &&
 	       !is_ours(look, node);
 }
 
-/* The nodes with the same owner as @node, if their votes count: a restarted node may have the key
- * of a lock that was released since. */
+/* Returns the nodes that have the same owner as @node and whose votes count. A restarted node does
+ * not count, because it may have the key of a lock that has since been released. */
 static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 {
 	return rlk_holder_nodes(survey, node) & ~rlk_holder_unknown(survey);
@@ -90,7 +92,7 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 
 /* A key that is missing has not necessarily been released. If the node has lost its data since the
  * key was seen, the holder will restore it. */
-static bool may_return(const struct rlk_taken_look *look, unsigned node)
+static bool may_be_restored(const struct rlk_taken_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
 	uint64_t guard_until_us = look->survey.cluster->nodes[node].guard_until_us;
@@ -99,7 +101,8 @@ static bool may_return(const struct rlk_taken_look *look, unsigned node)
 	       (finding->guarded && guard_until_us != look->taken->candidates[node].guard_until_us);
 }
 
-/* A lease may show on one node first, and on another one later. */
+/* A lease may appear on different nodes at different times, so date the candidate on @node from the
+ * first time that its owner was seen on any of the @known nodes. */
 static void inherit_age(struct rlk_taken *taken, unsigned node, uint32_t known)
 {
 	struct rlk_candidate *candidate = &taken->candidates[node];
@@ -116,11 +119,12 @@ static void inherit_age(struct rlk_taken *taken, unsigned node, uint32_t known)
 	}
 }
 
+/* Record the keys in this look that may be part of a lease. A known candidate keeps its age. */
 static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
 	struct rlk_candidate found = {
-		.asked_us = taken->lock->acquiring.blind ? taken->blind_us : survey->start_us,
+		.asked_us = taken->lock->acquiring.blind ? taken->blind_since_us : survey->start_us,
 		.seen_us = rlk_now(survey->cluster),
 	};
 	uint32_t before = taken->candidate_nodes | taken->missing_nodes;
@@ -131,9 +135,9 @@ static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_lo
 		const struct rlk_finding *key = &survey->findings[i];
 		size_t len = key->owner_len < RLK_OWNER_MAX ? key->owner_len : RLK_OWNER_MAX;
 
-		if (!is_another(look, i) || key->barred ||
+		if (!has_other_owner(look, i) || key->barred ||
 		    !rlk_holder_may_hold(survey, rlk_holder_nodes(survey, i))) {
-			taken->missing_nodes |= before & (uint32_t)may_return(look, i) << i;
+			taken->missing_nodes |= before & (uint32_t)may_be_restored(look, i) << i;
 			continue;
 		}
 		found.owner = rlk_hash(survey->cluster->names_seed, key->owner, len);
@@ -146,32 +150,33 @@ static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_lo
 	}
 }
 
-/* Returns the node with the oldest candidate, or RLK_NODES_MAX. Among equals, the owner with the
- * most keys comes first. @like: only this owner, unless it is NULL. */
-static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_finding *like)
+/* Returns the node with the oldest candidate, or RLK_NODES_MAX if there is none. Ties go to the
+ * owner with the most keys. Unless @only_owner is NULL, all other owners are ignored. */
+static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_finding *only_owner)
 {
 	const struct rlk_survey *survey = &look->survey;
 	uint64_t seen_us, oldest_us = RLK_NEVER;
-	unsigned i, keys, most = 0, rival = RLK_NODES_MAX;
+	unsigned i, keys, max_keys = 0, rival = RLK_NODES_MAX;
 
 	for (i = 0; i < survey->node_count; i++) {
 		if ((look->taken->candidate_nodes >> i & 1) == 0 ||
-		    (like != NULL && !rlk_is_same_owner(&survey->findings[i], like))) {
+		    (only_owner != NULL && !rlk_is_same_owner(&survey->findings[i], only_owner))) {
 			continue;
 		}
 		seen_us = look->taken->candidates[i].seen_us;
 		keys = rlk_count(rlk_holder_nodes(survey, i));
-		if (seen_us < oldest_us || (seen_us == oldest_us && keys > most)) {
+		if (seen_us < oldest_us || (seen_us == oldest_us && keys > max_keys)) {
 			oldest_us = seen_us;
-			most = keys;
+			max_keys = keys;
 			rival = i;
 		}
 	}
 	return rival;
 }
 
-/* Are @voters a quorum? A holder may have only one of our two lists. But so may each of two clients
- * that have split the votes, so one list is enough only if no other owner has a key. */
+/* Are @voters a quorum? A holder may use only one of our two lists of nodes. However, two clients
+ * that have split the votes may also have one list each, so a majority of one list is enough only
+ * if no third owner has a key. */
 static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 {
 	const struct rlk_survey *survey = &look->survey;
@@ -189,24 +194,27 @@ static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 	return rlk_lists_any_agrees(&survey->cluster->lists, voters);
 }
 
-/* Can the keys of this lock no longer make a quorum, now or later? */
+/* Returns true if this lock is held back for a rival, and its own keys cannot form a quorum, even
+ * counting those whose release is still pending. */
 static bool has_withdrawn(const struct rlk_taken *taken)
 {
 	const struct rlk_cluster *cluster = taken->lock->cluster;
-	uint32_t owed = taken->lock->name->strays;
+	uint32_t unreleased = taken->lock->name->strays;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
-		owed |= (uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], taken->key, NULL, 0)
+		unreleased |=
+			(uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], taken->key, NULL, 0)
 			<< i;
 	}
 	return taken->rival.key.held && taken->lock->attempt == NULL &&
-	       !rlk_lists_any_agrees(&cluster->lists, owed);
+	       !rlk_lists_any_agrees(&cluster->lists, unreleased);
 }
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-static uint64_t lasted_us(const struct rlk_taken *taken)
+/* Returns the time by which the rival's keys should be released if its attempt has failed. */
+static uint64_t attempt_timeout_us(const struct rlk_taken *taken)
 {
 	return rlk_later(taken->rival.seen_us,
 			 rlk_us(taken->lock->cluster->config.node_timeout_ms));
@@ -215,7 +223,7 @@ static uint64_t lasted_us(const struct rlk_taken *taken)
 /* An attempt with early votes needs every node, and waits for one that is connecting, even if the
  * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
  * is then waiting for the same node. */
-static bool may_be_early(const struct rlk_taken *taken)
+static bool may_have_early_votes(const struct rlk_taken *taken)
 {
 	const struct rlk_cluster *cluster = taken->lock->cluster;
 	uint64_t began_us =
@@ -233,15 +241,15 @@ static bool may_be_early(const struct rlk_taken *taken)
 	return false;
 }
 
-static bool has_lasted(const struct rlk_taken *taken, const struct rlk_taken_look *look)
+static bool has_outlasted_attempt(const struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_config *config = &look->survey.cluster->config;
-	uint64_t connect_us = may_be_early(taken) ? rlk_us(config->connect_timeout_ms) : 0;
+	uint64_t connect_us = may_have_early_votes(taken) ? rlk_us(config->connect_timeout_ms) : 0;
 
-	return look->survey.start_us >= rlk_later(lasted_us(taken), connect_us);
+	return look->survey.start_us >= rlk_later(attempt_timeout_us(taken), connect_us);
 }
 
-static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
+static void choose_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
 	unsigned node = find_rival(look, NULL);
@@ -255,14 +263,13 @@ static void meet_rival(struct rlk_taken *taken, const struct rlk_taken_look *loo
 			.asked_us = taken->candidates[node].asked_us,
 			.seen_us = taken->candidates[node].seen_us,
 		};
-		taken->rival.lasted = has_lasted(taken, look);
+		taken->rival.outlasted_attempt = has_outlasted_attempt(taken, look);
 		taken->pause_us = LOOK_MIN_US;
 	}
 }
 
-/* Returns whether the rival has won. */
-static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look *look,
-			    unsigned node)
+/* Updates the rival, which this look has found again on @node. Returns true if it has won. */
+static bool confirm_rival(struct rlk_taken *taken, const struct rlk_taken_look *look, unsigned node)
 {
 	struct rlk_rival *rival = &taken->rival;
 	const struct rlk_config *config = &look->survey.cluster->config;
@@ -273,62 +280,66 @@ static bool see_rival_again(struct rlk_taken *taken, const struct rlk_taken_look
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
-	rival->lasted |= has_lasted(taken, look);
-	return look->survey.start_us >= lasted_us(taken) && (look->has_withdrawn || has_won) &&
-	       is_quorum(look, before & rival->voters);
+	rival->outlasted_attempt |= has_outlasted_attempt(taken, look);
+	return look->survey.start_us >= attempt_timeout_us(taken) &&
+	       (look->has_withdrawn || has_won) && is_quorum(look, before & rival->voters);
 }
 
-/* May a lease have come and gone between then and the answers of this look? */
-static bool is_long_ago(const struct rlk_taken_look *look, uint64_t then_us)
+/* Could a lease have been acquired and released between @since_us and the replies to this look? */
+static bool may_have_missed_lease(const struct rlk_taken_look *look, uint64_t since_us)
 {
-	return rlk_until(look->read_us, then_us) >= rlk_us(look->taken->lock->config.ttl_ms) / 2;
+	return rlk_until(look->read_us, since_us) >= rlk_us(look->taken->lock->config.ttl_ms) / 2;
 }
 
-enum sight {
-	SIGHT_CLEAR,	    /* taken->rival is up to date. */
-	SIGHT_BLIND,	    /* The nodes that answered cannot tell. */
-	SIGHT_HELD,	    /* The rival has won. */
-	SIGHT_MAY_HAVE_HELD /* What is gone now may have been a lease. */
+enum verdict {
+	VERDICT_UNDECIDED,    /* Keep going; taken->rival is up to date. */
+	VERDICT_BLIND,	      /* Too few nodes could be read. */
+	VERDICT_HELD,	      /* The rival has won. */
+	VERDICT_MAY_HAVE_HELD /* Keys that have disappeared may have been a lease. */
 };
 
-static enum sight seek_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
+/* Evaluate a look when there is no current rival. */
+static enum verdict seek_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	const struct rlk_lock *lock = taken->lock;
 	uint32_t witnesses = rlk_holder_witnesses(&look->survey);
 
-	meet_rival(taken, look);
+	choose_rival(taken, look);
 	if (taken->rival.key.held) {
-		return SIGHT_CLEAR;
+		return VERDICT_UNDECIDED;
 	}
-	if ((taken->unread & ~witnesses) != 0 &&
+	if ((taken->unread_nodes & ~witnesses) != 0 &&
 	    !rlk_lists_agree(&lock->cluster->lists, witnesses)) {
-		return SIGHT_BLIND;
+		return VERDICT_BLIND;
 	}
-	return lock->acquiring.blind && is_long_ago(look, taken->blind_us) ? SIGHT_MAY_HAVE_HELD
-									   : SIGHT_CLEAR;
+	return lock->acquiring.blind && may_have_missed_lease(look, taken->blind_since_us)
+		       ? VERDICT_MAY_HAVE_HELD
+		       : VERDICT_UNDECIDED;
 }
 
-static enum sight follow_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
+/* Evaluate a look when an earlier one has found a rival. */
+static enum verdict follow_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	struct rlk_rival *rival = &taken->rival;
 	unsigned node = find_rival(look, &rival->key);
 
 	if (node != RLK_NODES_MAX) {
-		return see_rival_again(taken, look, node) ? SIGHT_HELD : SIGHT_CLEAR;
+		return confirm_rival(taken, look, node) ? VERDICT_HELD : VERDICT_UNDECIDED;
 	}
 	if ((rival->nodes & rlk_holder_witnesses(&look->survey)) == 0 &&
 	    rlk_holder_may_hold(&look->survey, 0)) {
 		rival->voters = 0;
-		return SIGHT_BLIND;
+		return VERDICT_BLIND;
 	}
-	if (rival->lasted || is_long_ago(look, rival->asked_us)) {
-		return SIGHT_MAY_HAVE_HELD;
+	if (rival->outlasted_attempt || may_have_missed_lease(look, rival->asked_us)) {
+		return VERDICT_MAY_HAVE_HELD;
 	}
 	return seek_rival(taken, look);
 }
 
-/* Have errors kept all looks from a quorum for a node timeout? A node that cannot vote either, for
- * example because it is loading its data, is part of an outage, which may pass. */
+/* Have error replies prevented every look from reading a quorum for a node timeout? Errors from a
+ * node that cannot vote, for example because it is loading its data, do not count: that is an
+ * outage, which may be temporary. */
 static bool errors_persist(struct rlk_taken *taken, const struct rlk_survey *survey)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
@@ -341,11 +352,11 @@ static bool errors_persist(struct rlk_taken *taken, const struct rlk_survey *sur
 	}
 	if (rlk_lists_agree(&cluster->lists, witnesses) ||
 	    !rlk_lists_agree(&cluster->lists, witnesses | failed)) {
-		taken->errors_us = RLK_NEVER;
-	} else if (taken->errors_us == RLK_NEVER) {
-		taken->errors_us = survey->start_us;
+		taken->errors_since_us = RLK_NEVER;
+	} else if (taken->errors_since_us == RLK_NEVER) {
+		taken->errors_since_us = survey->start_us;
 	}
-	return rlk_until(survey->start_us, taken->errors_us) >=
+	return rlk_until(survey->start_us, taken->errors_since_us) >=
 	       rlk_us(cluster->config.node_timeout_ms);
 }
 
@@ -371,21 +382,21 @@ static void report_look(struct rlk_lock *lock, const struct rlk_survey *survey)
 static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	struct rlk_lock *lock = taken->lock;
-	enum sight sight =
+	enum verdict verdict =
 		taken->rival.key.held ? follow_rival(taken, look) : seek_rival(taken, look);
-	bool was_blind = lock->acquiring.blind, is_blind = sight == SIGHT_BLIND;
+	bool was_blind = lock->acquiring.blind, is_blind = verdict == VERDICT_BLIND;
 	bool holds_back = is_blind || taken->rival.key.held;
 	bool is_unreadable = errors_persist(taken, &look->survey) && holds_back;
-	bool reports = is_unreadable || is_blind || (was_blind && sight != SIGHT_MAY_HAVE_HELD);
+	bool reports = is_unreadable || is_blind || (was_blind && verdict != VERDICT_MAY_HAVE_HELD);
 
-	if (sight == SIGHT_HELD) {
+	if (verdict == VERDICT_HELD) {
 		rlk_lock_end(lock, REDLOCK_EHELD);
-	} else if (sight == SIGHT_MAY_HAVE_HELD || is_unreadable) {
+	} else if (verdict == VERDICT_MAY_HAVE_HELD || is_unreadable) {
 		lock->reason = REDLOCK_EHELD;
 		rlk_lock_end(lock, REDLOCK_ENOQUORUM);
 	} else {
-		taken->blind_us = was_blind ? taken->blind_us : look->survey.start_us;
-		taken->unread = is_blind ? taken->unread : 0;
+		taken->blind_since_us = was_blind ? taken->blind_since_us : look->survey.start_us;
+		taken->unread_nodes = is_blind ? taken->unread_nodes : 0;
 		lock->acquiring.blind = is_blind;
 		rlk_lock_hold_back(lock, holds_back);
 	}
@@ -396,33 +407,37 @@ static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 
 /* ---- A look at the nodes --------------------------------------------------------------------- */
 
-static void plan_look(struct rlk_taken *taken)
+static void schedule_look(struct rlk_taken *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
 	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, taken->pause_us);
 
-	if (taken->rival.key.held && now_us < lasted_us(taken) && lasted_us(taken) < at_us) {
-		at_us = lasted_us(taken);
+	if (taken->rival.key.held && now_us < attempt_timeout_us(taken) &&
+	    attempt_timeout_us(taken) < at_us) {
+		at_us = attempt_timeout_us(taken);
 	}
 	taken->pause_us = 2 * taken->pause_us < LOOK_MAX_US ? 2 * taken->pause_us : LOOK_MAX_US;
 	rlk_timer_set(&cluster->timers, &taken->timer, at_us);
 }
 
-/* A node that hangs must not take so long that a split vote looks like a lease that has come and
- * gone. Once a rival has lasted, however, a slow node may be needed to confirm it. */
-static void limit_look(struct rlk_taken *taken, const struct rlk_survey *survey)
+/* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
+ * the look until a split vote is mistaken for a missed lease. There is no limit if the rival has
+ * already outlasted an attempt, because a slow node may be needed to confirm it. */
+static void set_look_deadline(struct rlk_taken *taken, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
 
-	if (!taken->timer.armed && !(taken->rival.key.held && taken->rival.lasted) &&
+	if (!taken->timer.armed && !(taken->rival.key.held && taken->rival.outlasted_attempt) &&
 	    rlk_lists_agree(&cluster->lists, rlk_holder_witnesses(survey))) {
 		rlk_timer_set(&cluster->timers, &taken->timer,
 			      rlk_later(rlk_now(cluster), rlk_us(taken->lock->config.ttl_ms) / 8));
 	}
 }
 
-/* A node that hangs must not hold up what the others know. */
-static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
+/* Finish the look as soon as a quorum shows the same other owner, without waiting for slow
+ * nodes. */
+static void on_survey_answer(struct rlk_survey *survey, unsigned node,
+			     const struct rlk_answer *answer)
 {
 	struct rlk_taken_look *look = look_of(survey);
 
@@ -432,8 +447,8 @@ static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_ans
 	if (answer->kind == RLK_VALUE || answer->kind == RLK_ERROR) {
 		look->read_us = rlk_now(survey->cluster);
 	}
-	limit_look(look->taken, survey);
-	if (is_another(look, node) &&
+	set_look_deadline(look->taken, survey);
+	if (has_other_owner(look, node) &&
 	    rlk_lists_agree(&survey->cluster->lists,
 			    find_voters(survey, node) &
 				    (look->taken->rival.key.held ? look->taken->rival.voters
@@ -442,7 +457,7 @@ static void heard(struct rlk_survey *survey, unsigned node, const struct rlk_ans
 	}
 }
 
-static void done(struct rlk_survey *survey, bool closed)
+static void on_survey_done(struct rlk_survey *survey, bool closed)
 {
 	struct rlk_taken_look *look = look_of(survey);
 	struct rlk_taken *taken = look->taken;
@@ -453,31 +468,32 @@ static void done(struct rlk_survey *survey, bool closed)
 	if (!closed && rlk_lock_wants(taken->lock)) {
 		update_candidates(taken, look);
 		decide(taken, look);
-		plan_look(taken);
+		schedule_look(taken);
 	}
 	taken->look = NULL;
 	look->taken = NULL;
 }
 
-static void gone(struct rlk_survey *survey)
+static void free_look(struct rlk_survey *survey)
 {
 	survey->cluster->ports->free(survey->cluster->world, look_of(survey));
 }
 
-/* Only a look that begins after a refusal can explain it. A lock in the local queue is refused
- * together with the keeper, or by it. */
-static void take_refusals(struct rlk_taken *taken)
+/* Record the nodes that have refused the lock, because only a look that starts after a refusal can
+ * explain it. A lock in the local queue asks no node itself. It counts as refused by all of them if
+ * the lock ahead of it was refused, or has the lease. */
+static void collect_refusals(struct rlk_taken *taken)
 {
 	struct rlk_lock *lock = taken->lock;
 
-	taken->unread |= lock->acquiring.refusers;
+	taken->unread_nodes |= lock->acquiring.refusers;
 	lock->acquiring.refusers = 0;
 	if (lock->state == RLK_QUEUED && lock->name->why == REDLOCK_EHELD) {
-		taken->unread |= rlk_lists_nodes(&lock->cluster->lists);
+		taken->unread_nodes |= rlk_lists_nodes(&lock->cluster->lists);
 	}
 }
 
-/* Returns false without memory. */
+/* Returns false if memory cannot be allocated. */
 static bool start_look(struct rlk_taken *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
@@ -488,12 +504,12 @@ static bool start_look(struct rlk_taken *taken)
 		return false;
 	}
 	look->taken = taken;
-	take_refusals(taken);
+	collect_refusals(taken);
 	look->has_withdrawn = has_withdrawn(taken);
 	look->survey.tries = cluster->config.may_change;
-	look->survey.heard = heard;
-	look->survey.done = done;
-	look->survey.gone = gone;
+	look->survey.heard = on_survey_answer;
+	look->survey.done = on_survey_done;
+	look->survey.gone = free_look;
 	taken->look = look;
 	rlk_survey_start(&look->survey, cluster, rlk_name_hold(taken->key));
 	return true;
@@ -530,12 +546,12 @@ void rlk_taken_begin(struct rlk_taken *taken)
 	taken->pause_us = LOOK_MIN_US;
 	taken->rival.key.held = false;
 	taken->candidate_nodes = taken->missing_nodes = 0;
-	taken->unread = 0;
-	taken->errors_us = RLK_NEVER;
+	taken->unread_nodes = 0;
+	taken->errors_since_us = RLK_NEVER;
 	if (taken->lock->state != RLK_QUEUED) {
-		taken->lock->name->strays = 0; /* They were of earlier acquires. */
+		taken->lock->name->strays = 0; /* They belong to earlier acquires. */
 	}
-	plan_look(taken);
+	schedule_look(taken);
 }
 
 void rlk_taken_end(struct rlk_taken *taken)
