@@ -238,8 +238,12 @@ static int check_together(const struct args *args)
 	if (args->client.ttl_ms > args->client.max_ttl_ms) {
 		return out_usage(verb,
 				 "--ttl: %u ms is longer than --max-ttl, %u ms (which has to be "
-				 "the same for all clients of these nodes)",
-				 args->client.ttl_ms, args->client.max_ttl_ms);
+				 "the same for all clients of these nodes)%s",
+				 args->client.ttl_ms, args->client.max_ttl_ms,
+				 strcmp(verb, "run") == 0
+					 ? ". A long job needs no long TTL, because the lease is "
+					   "renewed while it runs"
+					 : "");
 	}
 	if ((args->verb->options & OPTIONS_NODES) != 0 && args->operand_count > 0 &&
 	    args->operands[0][0] == '\0') {

@@ -372,6 +372,23 @@ static void show_path(char *address, size_t size, const char *path)
 	}
 }
 
+/* Does a second URL follow, as in the value of REDLOCK_NODES? */
+static bool is_list(const char *text)
+{
+	size_t i;
+
+	text += strcspn(text, ":");
+	while ((text = strpbrk(text, ",;| \n")) != NULL) {
+		text++;
+		for (i = 0; i < sizeof schemes / sizeof schemes[0]; i++) {
+			if (strncasecmp(text, schemes[i].text, strlen(schemes[i].text)) == 0) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
 const char *rlk_url_parse(struct rlk_url *url, const char *text)
 {
 	const char *bad;
@@ -380,7 +397,8 @@ const char *rlk_url_parse(struct rlk_url *url, const char *text)
 	bad = parse(url, text);
 	if (bad != NULL) {
 		rlk_url_wipe(url);
-		return bad;
+		return is_list(text) ? "expected one URL, not a list: pass each URL separately"
+				     : bad;
 	}
 	if (url->kind == RLK_URL_UNIX) {
 		show_path(url->address, sizeof url->address, url->path);

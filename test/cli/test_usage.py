@@ -32,6 +32,7 @@ SLIPS = [
     ("run --ttl -5s a true", "--ttl: must not be negative"),
     ("run --ttl 9999999h a true", "--ttl: the duration is too long"),
     ("run --ttl 2m a true", "longer than --max-ttl"),
+    ("run --ttl 1h a true", "A long job needs no long TTL"),
     ("run --ttl 50ms a true", "--ttl: expected at least 100 ms"),
     ("run --kill-after 6s a true", "--kill-after: expected at most"),
     ("run --kill-after x a true", "--kill-after: expected a duration"),
