@@ -95,16 +95,19 @@ static void put_file(FILE *to, const char *path)
 	fputs("\"", to);
 }
 
-/* The length of what the library writes of the lock's name in each line: {client="NAME". */
+/* Parses the first label of the first sample, {client="NAME", and returns its length. Every sample
+ * begins with the same label. */
 static size_t client_label(const char *counted, const char **label)
 {
-	static const char line[] = "\nredlock_attempts_total";
-	*label = strstr(counted, line) + strlen(line);
-	size_t len = strcspn(*label, "\n");
-	while ((*label)[len - 1] != '}') {
-		len--;
+	while (*counted == '#') {
+		counted = strchr(counted, '\n') + 1;
 	}
-	return len - 1;
+	*label = strchr(counted, '{');
+	const char *end = strchr(*label, '"') + 1;
+	while (*end != '"') {
+		end += *end == '\\' ? 2 : 1;
+	}
+	return (size_t)(end + 1 - *label);
 }
 
 static void put_lines(FILE *to, const char *counted, size_t label_len, const char *path)
