@@ -138,8 +138,7 @@ static int hand_over(struct acquisition *acquisition)
 		return CODE_OUTPUT;
 	}
 	outcome_explain(&acquisition->outcome, name);
-	explain_unsafe_nodes(acquisition->args, &acquisition->outcome);
-	explain_mismatches(&acquisition->explain);
+	session_show_warnings(&acquisition->session);
 	settle(acquisition);
 	session_keep(CODE_OK);
 }

@@ -5,7 +5,6 @@
  * in the way. If too few nodes vote, the message names them, grouped by their error. */
 #include "explain.h"
 
-#include "../../lib/text/words.h"
 #include "../output/output.h"
 #include "inspection.h"
 
@@ -297,7 +296,7 @@ void explain_with_nodes(const struct outcome *outcome, const char *name, const c
 	out_note(name, "%s%s%s", message, why[0] != '\0' ? ": " : "", why);
 }
 
-/* ---- Failures and warnings ------------------------------------------------------------------- */
+/* ---- Failures -------------------------------------------------------------------------------- */
 
 void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message)
 {
@@ -322,45 +321,5 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 			 message, args->client.ttl_ms);
 	} else {
 		explain_with_nodes(outcome, name, message);
-	}
-}
-
-void explain_mismatches(struct explain *explain)
-{
-	char *told = explain->mismatches;
-	size_t size = sizeof explain->mismatches;
-	const char *line = redlock_client_mismatch(explain->session->client);
-	while (*line != '\0') {
-		size_t length = strcspn(line, "\n");
-		size_t used = strlen(told);
-		if (!rlk_has_line(told, line, length) && used + length + 2 < size) {
-			snprintf(told + used, size - used, "%.*s\n", (int)length, line);
-			out_note(explain->args->operands[0], "warning: %.*s", (int)length, line);
-		}
-		line += length + (line[length] != '\0');
-	}
-}
-
-void explain_unsafe_nodes(const struct args *args, const struct outcome *outcome)
-{
-	bool unseen = false;
-	bool evicts = false;
-	for (size_t i = 0; i < outcome->node_count; i++) {
-		unseen = unseen || outcome->nodes[i].unseen_failovers;
-		evicts = evicts || outcome->nodes[i].evicts;
-	}
-	if (evicts) {
-		out_note(args->operands[0],
-			 "warning: some nodes may evict locks when their memory is full, and then "
-			 "a second client can get this lock: 'redlock status' names them. Set "
-			 "their maxmemory-policy to noeviction");
-	}
-	/* Without the restart guard no client looks for restarts. */
-	if (unseen && args_warn_of_failovers(args)) {
-		out_note(args->operands[0],
-			 "warning: failovers of some nodes may go unnoticed, and then a second "
-			 "client can get this lock: 'redlock status' names them. Use "
-			 "--unseen-failovers accept to silence this warning, or --unseen-failovers "
-			 "refuse to ignore their votes");
 	}
 }

@@ -42,7 +42,6 @@ struct explain {
 		bool done; /* The nodes have answered, or the time is over. */
 		bool timer_closed;
 	} search;
-	char mismatches[8192]; /* The lines reported so far, each with its newline. */
 };
 
 /* Ask the nodes once for NAME and --also; @cb comes later, unless this returns an error of
@@ -57,7 +56,7 @@ void explain_find_obstacle(struct explain *explain, const struct outcome *outcom
  * report is short. */
 void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool waits);
 
-/* ---- Failures and warnings ------------------------------------------------------------------- */
+/* ---- Failures -------------------------------------------------------------------------------- */
 
 /* Room for the reasons of several nodes, and for the explanation of the restart guard. */
 #define EXPLAIN_NODES_MAX 1400
@@ -72,13 +71,6 @@ void explain_with_nodes(const struct outcome *outcome, const char *name, const c
 /* Report why an operation on the lock NAME has failed. @message: the outcome in short, as in JSON.
  * Silent where --quiet-if-held asks for it: another owner has the lock. */
 void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message);
-
-/* Warn once of each setting in which other clients of the nodes differ. */
-void explain_mismatches(struct explain *explain);
-
-/* After an acquire: warn of nodes that may evict locks, and of those whose failovers may go
- * unnoticed unless the user accepts that. */
-void explain_unsafe_nodes(const struct args *args, const struct outcome *outcome);
 
 /* ---- Progress of a wait ---------------------------------------------------------------------- */
 

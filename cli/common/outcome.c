@@ -35,7 +35,6 @@ static void copy_node(struct outcome_node *node, const struct redlock_report *re
 		.remaining_ms = from->remaining_ms,
 		.error_code = report->error_codes[index],
 		.unseen_failovers = (report->unseen_failovers >> index & 1) != 0,
-		.evicts = (report->evicting_nodes >> index & 1) != 0,
 	};
 	snprintf(node->address, sizeof node->address, "%s", from->address);
 	snprintf(node->error, sizeof node->error, "%s", from->error != NULL ? from->error : "");

@@ -16,7 +16,6 @@ struct outcome_node {
 	uint32_t rtt_us;
 	int64_t remaining_ms;
 	bool unseen_failovers; /* Its restarts and failovers may go unnoticed. */
-	bool evicts;	       /* Its maxmemory-policy may delete locks. */
 };
 
 struct outcome {

@@ -228,7 +228,7 @@ void progress_on_waiting(struct redlock_lock *lock, int status, const struct red
 		ask_obstacle(progress);
 	} else if (status == REDLOCK_EMISMATCH) {
 		progress_hide(progress);
-		explain_mismatches(progress->explain);
+		session_show_warnings(progress->explain->session);
 	} else {
 		say_no_quorum(progress, report);
 	}

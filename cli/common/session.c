@@ -8,15 +8,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../lib/text/other_type.h"
 #include "../../lib/text/resource_name.h"
-#include "../../lib/text/tls_warning.h"
 #include "../tool.h"
 
 /* Time for each step of the search for locks on a node. */
 #define ADMIT_MS 10000
 /* Room for a message of the library and the path of the settings file. */
 #define MESSAGE_MAX 2048
+/* This replaces the library's text, which cannot name the options of the command. */
+#define UNSEEN_FAILOVERS                                                                           \
+	"failovers of some nodes may go unnoticed, and then a second client can get this lock: "   \
+	"'redlock status' names them. Use --unseen-failovers accept to silence this warning, or "  \
+	"--unseen-failovers refuse to ignore their votes"
 
 /* ---- The options of the client --------------------------------------------------------------- */
 
@@ -46,19 +49,11 @@ static void purpose_of(const struct args *args, char *text, size_t size)
 	}
 }
 
-/* The library's other warnings are also in its reports, from which the command words its own. */
 static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
-	static const char of_type[] = "warning: " RLK_WARNING_OTHER_TYPE;
-	static const char of_tls[] = "warning: " RLK_WARNING_TLS_FILES;
 	(void)client;
 	(void)data;
-	if (out_verbose(2)) {
-		fprintf(stderr, "redlock: trace: %s\n", line);
-	} else if (strncmp(line, of_type, sizeof of_type - 1) == 0 ||
-		   strncmp(line, of_tls, sizeof of_tls - 1) == 0) {
-		out_note(NULL, "%s", line);
-	}
+	fprintf(stderr, "redlock: trace: %s\n", line);
 }
 
 static void choose_options(struct redlock_options *options, const struct args *args)
@@ -73,7 +68,7 @@ static void choose_options(struct redlock_options *options, const struct args *a
 		options->guard = REDLOCK_GUARD_NEW;
 		options->connect_timeout_ms = ADMIT_MS;
 	}
-	options->trace = on_trace;
+	options->trace = out_verbose(2) ? on_trace : NULL;
 }
 
 /* ---- Errors and warnings of the library ------------------------------------------------------ */
@@ -102,17 +97,67 @@ static void report_refusal(const struct args *args, const char *text)
 	out_usage(args->verb->name, "%s", translated);
 }
 
-/* A client that opens leaves "ok" or a warning in @text. Only the first client of the process has
- * all the nodes: status opens others for single nodes, which need not use TLS if the rest does. */
-static void report_warning(const struct args *args, const char *text)
+static void warn_about_lock(struct session *session, const char *text)
 {
-	static bool is_first = true;
-	if (is_first && strcmp(text, redlock_strerror(0)) != 0) {
-		char translated[MESSAGE_MAX];
-		translate(args, text, translated, sizeof translated);
-		out_note(NULL, "warning: %s", translated);
+	if (session->shows_warnings) {
+		out_note(session->args->operands[0], "warning: %s", text);
+	} else if (session->postponed_count < POSTPONED_MAX) {
+		char *copy = strdup(text);
+		session->postponed[session->postponed_count] = copy;
+		session->postponed_count += copy != NULL;
 	}
-	is_first = false;
+}
+
+void session_show_warnings(struct session *session)
+{
+	session->shows_warnings = true;
+	for (size_t i = 0; i < session->postponed_count; i++) {
+		warn_about_lock(session, session->postponed[i]);
+		free(session->postponed[i]);
+	}
+	session->postponed_count = 0;
+}
+
+/* The library warns about each unsafe node, but the command prints one line for all of them. */
+static void on_warning(struct redlock_client *client, const struct redlock_warning *warning,
+		       void *data)
+{
+	struct session *session = data;
+	char text[MESSAGE_MAX];
+	(void)client;
+	switch (warning->kind) {
+	case REDLOCK_WARNING_MISMATCH:
+		warn_about_lock(session, warning->text);
+		break;
+	case REDLOCK_WARNING_EVICTION:
+		if (!session->warned_of_eviction) {
+			snprintf(text, sizeof text,
+				 "%s, and check the other nodes with 'redlock status'",
+				 warning->text);
+			warn_about_lock(session, text);
+		}
+		session->warned_of_eviction = true;
+		break;
+	case REDLOCK_WARNING_UNSEEN_FAILOVERS:
+		if (!session->warned_of_failovers && args_warn_of_failovers(session->args)) {
+			warn_about_lock(session, UNSEEN_FAILOVERS);
+		}
+		session->warned_of_failovers = true;
+		break;
+	case REDLOCK_WARNING_TLS_UNUSED:
+	case REDLOCK_WARNING_ENVIRONMENT:
+		/* Only the first client has all the nodes. The verb status opens others for single
+		 * nodes, which need not use TLS if the rest do. */
+		if (session->is_first) {
+			translate(session->args, warning->text, text, sizeof text);
+			out_note(NULL, "warning: %s", text);
+		}
+		break;
+	case REDLOCK_WARNING_CHANGE_STUCK: /* reload.c reports every delayed change. */
+		break;
+	default:
+		out_note(NULL, "warning: %s", warning->text);
+	}
 }
 
 int session_refused(const struct args *args, int status, const struct redlock_error *error)
@@ -136,22 +181,21 @@ static int open_client(struct session *session, const struct args *args)
 	choose_options(&options, args);
 	purpose_of(args, purpose, sizeof purpose);
 	options.purpose = purpose;
+	options.on_warning = on_warning;
+	options.on_warning_data = session;
 	char *credentials = credentials_names(&args->credentials);
 	options.credentials_file = credentials;
 	int status = redlock_client_new(&session->client, &session->loop,
 					(const char *const *)args->nodes.urls, args->nodes.count,
 					&options, &error);
 	free(credentials);
-	if (status != 0) {
-		return session_refused(args, status, &error);
-	}
-	report_warning(args, error.text);
-	return 0;
+	return status != 0 ? session_refused(args, status, &error) : 0;
 }
 
 int session_open(struct session *session, const struct args *args)
 {
-	*session = (struct session){.args = args};
+	static unsigned opened;
+	*session = (struct session){.args = args, .is_first = opened++ == 0};
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGTTOU, SIG_IGN);
 	int error = uv_loop_init(&session->loop);
@@ -192,6 +236,9 @@ void session_close(struct session *session)
 	}
 	uv_run(&session->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&session->loop);
+	while (session->postponed_count > 0) {
+		free(session->postponed[--session->postponed_count]);
+	}
 }
 
 void session_keep(int code)

@@ -9,11 +9,19 @@
 
 /* ---- The loop and the client: session.c ------------------------------------------------------ */
 
+/* The library issues up to 64 warnings about mismatches, and two others are postponed. */
+#define POSTPONED_MAX 66
+
 struct session {
 	uv_loop_t loop;
 	struct redlock_client *client;
 	const struct args *args;
 	bool closed;
+	bool is_first; /* No other client was opened before by this process. */
+	/* Warnings that the lock may get a second holder: see session_show_warnings(). */
+	bool shows_warnings, warned_of_eviction, warned_of_failovers;
+	char *postponed[POSTPONED_MAX];
+	size_t postponed_count;
 };
 
 /* Open; says what is wrong. Returns 0 or an exit code, and then nothing is open. From here on the
@@ -23,6 +31,11 @@ int session_open(struct session *session, const struct args *args);
 
 /* Say why the library refuses what was asked for. Returns an exit code. */
 int session_refused(const struct args *args, int status, const struct redlock_error *error);
+
+/* Print the warnings about mismatches and unsafe nodes, both those so far and any later ones. They
+ * are postponed until the lock is acquired or a mismatch delays it, so that cron sends no mail from
+ * the machines that skip a job. */
+void session_show_warnings(struct session *session);
 
 /* Run the loop until *@done. */
 void session_run(struct session *session, const bool *done);

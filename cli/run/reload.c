@@ -142,17 +142,19 @@ static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redl
 	return true;
 }
 
-/* Report a refused list, with the file and the line of the URL at fault. The path is printed once:
- * when the library reads the settings itself, some of its errors begin with it already. */
+/* Report a refused list, with the file and the line of the URL at fault. The library adds both if
+ * it has read the settings itself. */
 static void refuse_nodes(const struct reload *reload, const struct rlk_node_list *nodes,
 			 const char *refusal)
 {
 	char placed[600];
 	char why[800];
+	if (reload->args->nodes_file == NULL) {
+		refuse(reload, refusal);
+		return;
+	}
 	rlk_node_list_explain(nodes, refusal, placed, sizeof placed);
-	bool has_file = strncmp(placed, reload->path, strlen(reload->path)) == 0;
-	snprintf(why, sizeof why, "%s%s%s", has_file ? "" : reload->path, has_file ? "" : ": ",
-		 placed);
+	snprintf(why, sizeof why, "%s: %s", reload->path, placed);
 	refuse(reload, why);
 }
 
@@ -166,7 +168,7 @@ static void read_again(struct reload *reload)
 		rlk_node_list_clear(&nodes);
 		return;
 	}
-	nodes.source = reload->path;
+	nodes.source = NULL; /* refuse_nodes() names the file. */
 	/* While a change is pending, the edit may have corrected the name of a credentials file. */
 	if (!reload->pending && same_nodes(&nodes, &reload->args->nodes)) {
 		rlk_node_list_clear(&nodes);

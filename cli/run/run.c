@@ -263,7 +263,6 @@ static void check_lease(struct run *run)
 	if (run->over) {
 		return;
 	}
-	explain_mismatches(&run->explain);
 	if (validity_ms == 0) {
 		lose(run);
 		return;
@@ -770,7 +769,7 @@ static int under_lock(struct run *run)
 	if (code == 0 && acquire(run)) {
 		run->fence = run->outcome.fence;
 		run->slot = lock_or_permit_slot(&run->lease);
-		explain_unsafe_nodes(run->args, &run->outcome);
+		session_show_warnings(&run->session);
 		hold_lock(run);
 		if (run->control.goes_on && !run->lost) {
 			out_note(run->name,

@@ -54,11 +54,12 @@ struct redlock_completion {
 	struct redlock_error error;   /* The status and its message. */
 	struct redlock_holder holder; /* The result of a successful redlock_peek_start(). */
 	/* Warnings for the program's log, separated by "\n", or NULL if there are none. They are
-	 * listed at redlock_trace_cb. A client delivers each warning once, with its next result at
-	 * the latest, so a warning may be unrelated to this operation. The string is valid until
-	 * the next redlock_completions_take() or redlock_completions_free() on the same queue.
-	 * However, as long as the thread that took it is running, other threads can take results
-	 * without invalidating it. */
+	 * those of enum redlock_warning_kind, except for the two that redlock_blocking_open()
+	 * stores in its error and the one about max_hold_ms. A client delivers each warning once,
+	 * with its next result at the latest, so a warning may be unrelated to this operation. The
+	 * string is valid until the next redlock_completions_take() or redlock_completions_free()
+	 * on the same queue. However, as long as the thread that took it is running, other threads
+	 * can take results without invalidating it. */
 	const char *warnings;
 };
 

@@ -614,7 +614,7 @@ enum redlock_guard {
  * connect to at least one common node. */
 enum redlock_mismatch {
 	/* Reports the conflict in the @mismatch member of reports and inspections (see
-	 * redlock_report(3) and redlock_inspect(3)), and sends a warning to the trace callback. */
+	 * redlock_report(3) and redlock_inspect(3)), and issues a warning. */
 	REDLOCK_MISMATCH_TELL = 0,
 	/* Reports the conflict, and acquires no locks while it lasts, so redlock_acquire() fails
 	 * with REDLOCK_EMISMATCH. Leases that are already held are still renewed. */
@@ -631,11 +631,64 @@ enum redlock_mismatch {
 /* The callback that receives one line of text for each decision that the client makes. The line has
  * no trailing newline, and never contains a password or an owner token.
  *
- * Lines that begin with "warning: " are intended for the program's log. The client warns once about
- * each conflict with the settings of other clients, each node that may evict locks, each node
- * whose failovers may go unnoticed, and up to 16 keys that hold a lock but are not strings. It
- * also warns if its TLS files cannot be reloaded, and if a change of nodes cannot finish. */
+ * Each warning also appears in the trace, as a line that begins with "warning: ". To receive only
+ * the warnings, use redlock_warning_cb. */
 typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
+
+/* The kinds of warnings. A client issues each warning only once, and at most 64 warnings of one
+ * kind unless another limit is stated. Later versions of the library may add kinds, so log those
+ * that you do not recognize. */
+enum redlock_warning_kind {
+	/* Another client has conflicting settings; see enum redlock_mismatch. The subject describes
+	 * that client. */
+	REDLOCK_WARNING_MISMATCH = 0,
+	/* A node may evict locks when its memory is full. The subject is its address. */
+	REDLOCK_WARNING_EVICTION = 1,
+	/* A failover of a node may go unnoticed. The subject is its address. */
+	REDLOCK_WARNING_UNSEEN_FAILOVERS = 2,
+	/* A key that expires but is not a string is treated as another library's lock. The subject
+	 * is the key. The limit is 16 keys. */
+	REDLOCK_WARNING_KEY_TYPE = 3,
+	/* TLS files are set, but connections are not encrypted because no node has a rediss:// URL.
+	 * The subject is the name of the option. */
+	REDLOCK_WARNING_TLS_UNUSED = 4,
+	/* The TLS files have changed but cannot be reloaded. This warning can recur after a
+	 * successful reload. The limit is 32 warnings. */
+	REDLOCK_WARNING_TLS_RELOAD = 5,
+	/* Environment variables that are named like settings are ignored. */
+	REDLOCK_WARNING_ENVIRONMENT = 6,
+	/* A change of nodes cannot finish, because too few of the old nodes can vote. */
+	REDLOCK_WARNING_CHANGE_STUCK = 7,
+	/* A lease expires soon, because max_hold_ms allows no further renewal. The subject is the
+	 * name of the resource. The limit is 16 names, so use on_at_risk to stop the work. */
+	REDLOCK_WARNING_MAX_HOLD = 8
+};
+
+/* A warning for the program's log. Its strings are printable ASCII, in which "?" replaces any other
+ * byte, and never contain a password or an owner token. Later versions of the library may add
+ * members at the end. */
+struct redlock_warning {
+	/* The kind of the warning. Test this member, because the text may change. */
+	enum redlock_warning_kind kind;
+	/* What the warning is about, or an empty string if its kind has no subject. A long subject
+	 * is truncated. */
+	const char *subject;
+	/* The complete message, as one line without a prefix or a trailing newline. */
+	const char *text;
+};
+
+/* The callback that receives a client's warnings. @warning and its strings are valid only during
+ * the call.
+ *
+ * The callback runs on the loop's thread, and never inside another function of the library, so
+ * warnings about the options arrive when the loop first runs. It must not block, but may call any
+ * function of the library. It is never called after the callback of redlock_client_close(), or in a
+ * forked child.
+ *
+ * For a blocking client, it runs on the client's thread with the same restrictions as on_quorum,
+ * possibly before redlock_blocking_open() has returned. */
+typedef void (*redlock_warning_cb)(struct redlock_client *client,
+				   const struct redlock_warning *warning, void *data);
 
 struct redlock_credentials;
 
@@ -786,6 +839,10 @@ struct redlock_options {
 	/* Reserved for the library; do not change it. It occupies what would otherwise be padding,
 	 * so that any new option increases the size of the structure. */
 	uint32_t reserved;
+	/* A callback that receives warnings for the program's log. Default: NULL. */
+	redlock_warning_cb on_warning;
+	/* A pointer that is passed to on_warning. */
+	void *on_warning_data;
 };
 
 /**
@@ -973,7 +1030,7 @@ REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
  * The function succeeds with a warning in two cases. The first is that TLS files are set although
  * no node has a rediss:// URL; only the URL enables TLS. The second is that an environment variable
  * named like a setting, such as REDLOCK_KEY_FORMAT, differs from the client's option; such
- * variables are ignored. Warnings are sent to the trace callback, and are also stored in @error as
+ * variables are ignored. These warnings are sent to on_warning, and are also stored in @error as
  * one line with the status 0. After a success without warnings, the text in @error is "ok".
  *
  * On success, the function returns 0 and stores the client in *@client. Otherwise it returns one of

@@ -134,6 +134,7 @@ static void on_gone(struct redlock_client *gone, int status, const void *unused,
 static void undo(struct redlock_blocking *client)
 {
 	if (client->client != NULL) {
+		rlk_warnings_close(&client->client->links);
 		redlock_client_close(client->client, on_gone, client);
 	} else {
 		uv_close((uv_handle_t *)&client->wake, NULL);

@@ -37,6 +37,21 @@ static bool is_forked(struct redlock_client *client)
 	return true;
 }
 
+/* Calls on_warning for each pending warning. Returns whether it was called. */
+static bool deliver_warnings(struct redlock_client *client)
+{
+	const struct rlk_warnings *warnings = &client->links.warnings;
+	bool called = false;
+
+	while (warnings->pending != NULL && !rlk_is_forked(&client->process)) {
+		client->options.on_warning(client, &warnings->pending->warning,
+					   client->options.on_warning_data);
+		rlk_warnings_pop(&client->links);
+		called = true;
+	}
+	return called;
+}
+
 /* Returns whether callbacks were made. */
 static bool turn(struct redlock_client *client)
 {
@@ -44,6 +59,7 @@ static bool turn(struct redlock_client *client)
 
 	told |= rlk_cluster_deliver(&client->cluster);
 	told |= client->cluster.changes != NULL && rlk_set_nodes_check(client);
+	told |= client->links.warnings.pending != NULL && deliver_warnings(client);
 	told |= client->drains != NULL && rlk_drain_check(client);
 	if (is_forked(client)) {
 		return told; /* What is to be sent is the parent's. */
@@ -94,6 +110,10 @@ static void on_check(uv_check_t *check)
 
 	atomic_store_explicit(&client->loop_state.sleeping, false, memory_order_relaxed);
 	client->loop_state.turning = true;
+	/* Warnings go first, because a program may exit as soon as it has its result. */
+	if (client->links.warnings.pending != NULL) {
+		deliver_warnings(client);
+	}
 	/* Deliver before an alarm begins the next round, since a report is about the last round. */
 	rlk_cluster_deliver(&client->cluster);
 	if (is_forked(client)) {
@@ -198,6 +218,7 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 	const struct rlk_ports *ports =
 		client->options.trace != NULL ? &rlk_client_ports_traced : &rlk_client_ports;
 	struct rlk_config config = config_of(&client->options);
+	size_t prefix_len = strlen(client->options.client_name) + strlen("/");
 	uint64_t seed = 0, mark = 0;
 	int status;
 
@@ -229,10 +250,14 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 				.allocator = &client->allocator},
 		.client_name = client->client_name,
 		.incarnation_key = client->incarnation_key,
-		.others = {.manner = client->options.mismatch, .key_format = client->key_format},
+		.others = {.mode = client->options.mismatch,
+			   .identity = client->client_name + prefix_len,
+			   .key_format = client->key_format},
 		/* Without the restart guard, no restart is looked for. */
 		.warnings = {.accepts_unseen = client->options.guard == REDLOCK_GUARD_OFF ||
-					       client->options.reserved == RLK_ACCEPTS_UNSEEN},
+					       client->options.reserved == RLK_ACCEPTS_UNSEEN,
+			     .has_callback = client->options.on_warning != NULL,
+			     .error = error},
 		.admits = client->options.guard == REDLOCK_GUARD_NEW,
 		.refuses_unseen = client->options.refuse_unseen_failovers,
 	};
@@ -254,62 +279,29 @@ static int read_and_set_up(struct redlock_client *client, const char *const *url
 	return status;
 }
 
-/* @error has "ok", or a warning about the TLS options. That one stays in front, since packages
- * look for the name of an option there. */
-static void warn_of_environment(struct redlock_client *client,
-				const struct redlock_options *options, struct redlock_error *error)
+/* The warning about TLS must be the first in the error, where the packages respell the name of the
+ * option. */
+static void warn_of_options(struct redlock_client *client, const struct redlock_options *options,
+			    const struct redlock_settings *settings)
 {
 	char text[RLK_ENVIRONMENT_WARNING_MAX];
 
-	if (rlk_environment_warning(text, options) == NULL) {
-		return;
-	}
-	rlk_trace(&client->cluster, "warning: %s", text);
-	if (error != NULL && strcmp(error->text, redlock_strerror(0)) != 0) {
-		rlk_error(error, 0, "%s; %s", error->text, text);
-	} else {
-		rlk_error(error, 0, "%s", text);
+	rlk_tls_warn_if_unused(client, settings);
+	if (rlk_environment_warning(text, options) != NULL) {
+		rlk_warn(&client->links, REDLOCK_WARNING_ENVIRONMENT, 0, "", "%s", text);
 	}
 }
 
-/* The program names no nodes: the machine's settings do. */
-static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
-			   const struct redlock_options *given, bool tls_option,
-			   struct redlock_error *error)
-{
-	struct redlock_settings *settings;
-	int status = rlk_settings_for(&settings, given, error);
-
-	if (status != 0) {
-		return status;
-	}
-	status = rlk_client_new(out, loop, settings->urls, settings->url_count, settings->options,
-				tls_option, error);
-	rlk_settings_place(settings, error); /* An error, or a warning. */
-	redlock_settings_free(settings);
-	return status;
-}
-
-int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
-		   size_t url_count, const struct redlock_options *given, bool tls_option,
-		   struct redlock_error *error)
+/* @settings: where @urls and @given come from, or NULL. */
+static int create(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		  size_t url_count, const struct redlock_options *given, bool tls_option,
+		  const struct redlock_settings *settings, struct redlock_error *error)
 {
 	struct redlock_client *client;
 	const struct redlock_allocator *allocator;
 	struct redlock_options options;
 	int status;
 
-	if (out == NULL || loop == NULL) {
-		return rlk_error(error, REDLOCK_EINVAL,
-				 "expected a pointer that receives the client, and a loop");
-	}
-	if (url_count == 0) {
-		return new_by_settings(out, loop, given, tls_option, error);
-	}
-	if (urls == NULL) {
-		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs",
-				 REDLOCK_NODES_MAX);
-	}
 	status = rlk_options_import(&options, given, error);
 	if (status != 0) {
 		return status;
@@ -330,13 +322,52 @@ int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const ch
 		rlk_client_destroy(client);
 		return status;
 	}
-	warn_of_environment(client, &options, error);
+	warn_of_options(client, &options, settings);
+	client->links.warnings.error = NULL;
 	open_handles(client);
 	rlk_health_init(client);
 	rlk_cluster_start(&client->cluster);
 	rlk_client_wake(client);
 	*out = client;
 	return 0;
+}
+
+/* The program names no nodes: the machine's settings do. */
+static int new_by_settings(struct redlock_client **out, struct uv_loop_s *loop,
+			   const struct redlock_options *given, bool tls_option,
+			   struct redlock_error *error)
+{
+	struct redlock_settings *settings;
+	int status = rlk_settings_for(&settings, given, error);
+
+	if (status != 0) {
+		return status;
+	}
+	status = create(out, loop, settings->urls, settings->url_count, settings->options,
+			tls_option, settings, error);
+	if (status != 0) {
+		rlk_settings_place(settings, error);
+	}
+	redlock_settings_free(settings);
+	return status;
+}
+
+int rlk_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,
+		   size_t url_count, const struct redlock_options *given, bool tls_option,
+		   struct redlock_error *error)
+{
+	if (out == NULL || loop == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL,
+				 "expected a pointer that receives the client, and a loop");
+	}
+	if (url_count == 0) {
+		return new_by_settings(out, loop, given, tls_option, error);
+	}
+	if (urls == NULL) {
+		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs",
+				 REDLOCK_NODES_MAX);
+	}
+	return create(out, loop, urls, url_count, given, tls_option, NULL, error);
 }
 
 int redlock_client_new(struct redlock_client **out, struct uv_loop_s *loop, const char *const *urls,

@@ -35,6 +35,7 @@ void rlk_client_destroy(struct redlock_client *client)
 	rlk_wire_free(&client->links.wire);
 	rlk_tls_close(&client->links.tls);
 	rlk_mismatch_free(&client->links);
+	rlk_warnings_close(&client->links);
 	rlk_free(client, client->link);
 	rlk_free(client, client->key_format);
 	rlk_free(client, client->client_name);

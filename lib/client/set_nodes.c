@@ -11,7 +11,6 @@
 #include "../config/settings.h"
 #include "../core/change.h"
 #include "../redis/connect.h"
-#include "../text/digest.h"
 #include "../text/restart_advice.h"
 #include "../text/status.h"
 #include "client.h"
@@ -121,14 +120,14 @@ static bool needs_lost_nodes(const struct rlk_cluster *cluster, const struct rlk
 /* A call without a timeout would otherwise wait forever in silence. */
 static void warn_if_stuck(struct redlock_client *client, struct call *call)
 {
-	static const char line[] = "the change of nodes cannot finish, because too few of the old "
-				   "nodes can vote: " RLK_RESTART_ADVICE;
 	uint64_t now_us = rlk_now(&client->cluster);
 
 	if (call->warn_us == 0 || !needs_lost_nodes(&client->cluster, &call->change)) {
 		call->warn_us = now_us + WARN_AFTER_US;
 	} else if (now_us >= call->warn_us) {
-		rlk_warn_once(&client->links, rlk_digest(line, strlen(line)), line, strlen(line));
+		rlk_warn(&client->links, REDLOCK_WARNING_CHANGE_STUCK, 0, "",
+			 "the change of nodes cannot finish, because too few of the old nodes can "
+			 "vote: " RLK_RESTART_ADVICE);
 	}
 }
 
@@ -196,13 +195,18 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 	return true;
 }
 
-/* @files: the credentials files of the settings that the nodes are from, or NULL. */
+/* @settings: where the nodes come from, or NULL if the program has listed them. */
 static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *given,
-		 const char *files, struct call *call, struct redlock_error *error)
+		 const struct redlock_settings *settings, struct call *call,
+		 struct redlock_error *error)
 {
+	const char *files = settings != NULL ? settings->options->credentials_file : NULL;
 	struct rlk_plan plan;
 	int status = make_plan(client, given, &plan, error);
 
+	if (status != 0 && settings != NULL && error != NULL) {
+		rlk_error(error, status, "%s: %s", settings->nodes_from, error->text);
+	}
 	if (status == 0) {
 		status = rlk_tls_check_change(client, given, files, error);
 	}
@@ -218,7 +222,7 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 }
 
 static int set_nodes(struct redlock_client *client, const char *const *urls, size_t url_count,
-		     const char *files, redlock_quorum_cb cb, void *data,
+		     const struct redlock_settings *settings, redlock_quorum_cb cb, void *data,
 		     struct redlock_error *error)
 {
 	struct call *call = rlk_calloc(client, sizeof *call);
@@ -231,7 +235,7 @@ static int set_nodes(struct redlock_client *client, const char *const *urls, siz
 	*call = (struct call){.change.over = on_over, .cb = cb, .data = data};
 	status = rlk_parsed_nodes_read(client, &given, urls, url_count, error);
 	if (status == 0) {
-		status = begin(client, given, files, call, error);
+		status = begin(client, given, settings, call, error);
 	}
 	if (status != 0) {
 		rlk_free(client, call);
@@ -248,8 +252,7 @@ int rlk_set_nodes_of(struct redlock_client *client, const struct redlock_setting
 	if (status != 0) {
 		return rlk_error_of_status(error, status);
 	}
-	status = set_nodes(client, settings->urls, settings->url_count,
-			   settings->options->credentials_file, cb, data, error);
+	status = set_nodes(client, settings->urls, settings->url_count, settings, cb, data, error);
 	if (status != 0) {
 		rlk_settings_place(settings, error);
 	}

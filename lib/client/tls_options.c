@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../config/settings.h"
 #include "../text/escape.h"
 #include "../text/option_table.h"
 #include "../text/status.h"
@@ -65,17 +66,22 @@ static const char *first_option(const struct redlock_client *client)
 	return client->options.tls_cert_file != NULL ? "tls_cert_file" : NULL;
 }
 
-static int warn_if_unused(struct redlock_client *client, struct redlock_error *error)
+void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_settings *settings)
 {
-	static const char unused[] = "no node has a rediss:// URL, so the TLS settings are ignored "
-				     "and connections are not encrypted";
 	const char *option = first_option(client);
+	struct redlock_error message;
 
-	if (option == NULL) {
-		return 0;
+	if (client->has_tls || option == NULL) {
+		return;
 	}
-	rlk_trace(&client->cluster, "%s: %s", option, unused);
-	return rlk_error(error, 0, "%s: %s", option, unused);
+	rlk_error(&message, 0,
+		  "%s: no node has a rediss:// URL, so the TLS settings are ignored and "
+		  "connections are not encrypted",
+		  option);
+	if (settings != NULL) {
+		rlk_settings_place(settings, &message);
+	}
+	rlk_warn(&client->links, REDLOCK_WARNING_TLS_UNUSED, 0, option, "%s", message.text);
 }
 
 /* @why may quote a path. Replace it if a TLS option has a URL or PEM text in place of a path, since
@@ -116,14 +122,11 @@ static int open_files(struct redlock_client *client, struct redlock_error *error
 int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			struct redlock_error *error)
 {
-	int status;
-
 	client->has_tls = first_tls_node(given) < given->count;
 	if (client->has_tls) {
 		return open_files(client, error);
 	}
-	status = refuse_clear_text(client, given, NULL, error);
-	return status != 0 ? status : warn_if_unused(client, error);
+	return refuse_clear_text(client, given, NULL, error);
 }
 
 int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,

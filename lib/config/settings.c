@@ -24,6 +24,10 @@
 
 #define USUAL_FILE "/etc/redlock.conf"
 #define FILE_MAX_BYTES 65536 /* A longer file was named by mistake. */
+/* The file sets no option beyond this offset. The size that an older program receives must not
+ * include more, because some programs, such as the Python package 0.2.0, copy the options together
+ * with that size into their own, shorter struct. */
+#define SETTINGS_END offsetof(struct redlock_options, on_warning)
 
 /* The program gets a pointer to the first member. */
 struct found {
@@ -263,25 +267,26 @@ static int fill(struct found *found, struct redlock_error *error)
 int redlock_settings_read_sized(struct redlock_settings **settings, size_t options_size,
 				struct redlock_error *error)
 {
+	/* A program may know more options than this library, or fewer. */
+	size_t room = options_size > sizeof(struct redlock_options)
+			      ? options_size
+			      : sizeof(struct redlock_options);
 	struct found *found;
 	int status;
 
 	if (settings == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, "settings: NULL");
 	}
-	/* A program may know more options than this library, or fewer. */
-	if (options_size < sizeof(struct redlock_options)) {
-		options_size = sizeof(struct redlock_options);
-	}
 	found = calloc(1, sizeof *found);
 	if (found != NULL) {
-		found->settings.options = calloc(1, options_size);
+		found->settings.options = calloc(1, room);
 	}
 	if (found == NULL || found->settings.options == NULL) {
 		free(found);
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	redlock_options_init_sized(found->settings.options, options_size);
+	redlock_options_init_sized(found->settings.options, room);
+	found->settings.options->size = options_size > SETTINGS_END ? options_size : SETTINGS_END;
 	found->settings.windows = rlk_is_windows();
 	status = fill(found, error);
 	if (status != 0) {

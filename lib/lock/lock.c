@@ -89,6 +89,8 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		if (lock->taken != NULL) {
 			rlk_taken_end(lock->taken);
 		}
+	} else if (news == RLK_AT_RISK && rlk_lock_is_at_max_hold(core)) {
+		rlk_warn_of_max_hold(&lock->client->links, lock->resource, lock->resource_len);
 	}
 	if (cb == NULL || (news == RLK_AT_RISK && rlk_is_forked(&lock->client->process))) {
 		return;

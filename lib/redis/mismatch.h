@@ -1,4 +1,4 @@
-/* mismatch.h - finds other clients of the servers whose settings do not fit this client's. */
+/* mismatch.h - detects other clients whose settings conflict with those of this client. */
 #ifndef RLK_REDIS_MISMATCH_H
 #define RLK_REDIS_MISMATCH_H
 
@@ -11,53 +11,67 @@
 #include "../core/timers.h"
 #include "mismatch_rules.h"
 
-/* The room for this text in a report. */
+/* The size of the text in reports, and the maximum number of lines in it. */
 #define RLK_OTHERS_TEXT_MAX 2048
-/* used, client and common: see mismatch_rules.h. */
+#define RLK_OTHERS_LINES_MAX 24
+/* The number of script arguments, which mismatch_rules.h describes. */
 #define RLK_OTHERS_ARGS 3
 #define RLK_OTHERS_NAMED 8
-/* A client that has logged in to one server has logged in to all that it can reach within this
- * time, and again to a server that was restarted without its data. So only then does a server
- * without the line of that client count as one that the client does not use. */
-#define RLK_OTHERS_ARRIVAL_US 8000000
+/* The time within which a client is expected to log in to all servers that it can reach, or to a
+ * server that has restarted without its data. Only after this time does a missing record show that
+ * the client does not use a server. */
+#define RLK_OTHERS_LOGIN_US 8000000
 
 struct rlk_link;
 struct rlk_links;
 
-/* Of all links of a client. */
+/* An index of a text that has one line for each difference from another profile. */
+struct rlk_mismatch_index {
+	unsigned count;
+	struct rlk_mismatch_line {
+		uint64_t profile; /* A digest of the other profile. */
+		enum rlk_difference difference;
+		uint16_t offset, len;
+	} lines[RLK_OTHERS_LINES_MAX];
+};
+
+/* The state that all links of a client share. */
 struct rlk_others {
-	enum redlock_mismatch manner;
+	enum redlock_mismatch mode;
 	const char *key_format;
-	struct rlk_timer timer;		/* When to look again. */
-	char own[RLK_USED_MAX + 4];	/* Our line, as the last server had it. */
-	char text[RLK_OTHERS_TEXT_MAX]; /* What does not fit, in words. */
-	/* Of the clients with one line, the same one is named for as long as the line does not fit,
-	 * so that the message does not change. */
+	const char *identity;		/* The name of our connections, from "host=" on. */
+	struct rlk_timer timer;		/* Starts the next refresh. */
+	char own[RLK_PROFILE_MAX + 4];	/* A buffer for a server's position and our profile. */
+	char text[RLK_OTHERS_TEXT_MAX]; /* The current differences, for reports. */
+	struct rlk_mismatch_index index;
+	/* Several clients may share a profile. To keep the message stable, it names the same one
+	 * for as long as the mismatch lasts. */
 	struct rlk_named {
-		uint64_t used; /* A digest of their line; 0: free. */
-		bool found;    /* It was there when we looked last. */
+		uint64_t profile; /* A digest of the profile, or 0 if the entry is free. */
+		bool found;	  /* The current comparison has encountered the profile. */
 		char who[RLK_WHO_MAX];
 	} named[RLK_OTHERS_NAMED];
 };
 
-/* Of one link. */
+/* The records that one link has read from its server. */
 struct rlk_found_others {
-	bool asks;	    /* The server has answered once, and may be asked again. */
-	bool asked;	    /* It has not answered yet. */
-	char *lines;	    /* Of other clients; NULL: it has never answered. */
-	bool partial;	    /* Some may be missing. */
-	uint64_t heard_us;  /* When the lines came, by our clock. */
-	uint64_t server_us; /* When they came, by the server's clock. */
+	bool asks;	      /* Refreshes are enabled, because the login returned records. */
+	bool pending;	      /* A refresh is waiting for its reply. */
+	char *records;	      /* One per line, or NULL before the first reply. */
+	bool partial;	      /* Some records may be missing. */
+	uint64_t received_us; /* The time of the reply on our clock. */
+	uint64_t server_us;   /* The time of the reply on the server's clock. */
 };
 
-/* Fill @argv with the arguments for the scripts that leave our line and read the others. Returns
- * how many; 0: this client does neither. */
+/* Fills @argv with the script arguments that store our record and read the others. Returns their
+ * number, which is 0 if this client does neither. */
 int rlk_mismatch_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS]);
-/* Note the script's answer: @reply[0] is came, @reply[1] the lines. */
+/* Processes a script's reply. @reply[0] is the time at which our record was first seen, and
+ * @reply[1] contains the other records. */
 void rlk_mismatch_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply);
-/* The server has answered at log-in: ask it again from time to time. */
+/* Starts the periodic refreshes, after a login that has returned records. */
 void rlk_mismatch_refresh(struct rlk_link *link);
-/* This client uses other nodes from now on: tell the servers at once. */
+/* Updates our record on all servers immediately, because the lists of nodes have changed. */
 void rlk_mismatch_changed(struct rlk_links *all);
 void rlk_mismatch_free(struct rlk_links *all);
 

@@ -1,9 +1,8 @@
-/* mismatch_rules.c - writes and reads the line of settings that a client leaves on the servers, and
- * decides whether a client with another line can hold a lock that this one holds, too; pure. */
+/* mismatch_rules.c - writes, parses and compares the profiles of clients, and describes their
+ * differences. It performs no I/O. */
 #include "mismatch_rules.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +20,7 @@ bool rlk_word_is(struct rlk_word a, struct rlk_word b)
 	return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
 }
 
-/* ---- Writing a line -------------------------------------------------------------------------- */
+/* ---- Writing a profile ----------------------------------------------------------------------- */
 
 static uint32_t digest(const char *text)
 {
@@ -45,10 +44,10 @@ static char *add_word(char *end, const char *text, size_t most, const char *plai
 	return end + sprintf(end, "%.*s~%08" PRIx32, (int)(most - DIGEST_LEN), word, digest(text));
 }
 
-char *rlk_used_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
+char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
 {
 	return add_word(line + sprintf(line, "%" PRIu32 " ", max_ttl_ms), key_format,
-			RLK_USED_FORMAT_MAX, "-_.:/{}");
+			RLK_PROFILE_FORMAT_MAX, "-_.:/{}");
 }
 
 static bool starts_with(const char *text, const char *beginning)
@@ -62,7 +61,7 @@ static bool is_loopback(const char *address)
 	       starts_with(address, "[::1]:");
 }
 
-char *rlk_used_add(char *end, char before, const char *address, const char *host)
+char *rlk_profile_add(char *end, char before, const char *address, const char *host)
 {
 	char name[TEXT_MAX];
 	const char *shown = name;
@@ -75,10 +74,10 @@ char *rlk_used_add(char *end, char before, const char *address, const char *host
 	} else {
 		shown = address;
 	}
-	return add_word(end, shown, RLK_USED_NAME_MAX, "-_.:/[]@%");
+	return add_word(end, shown, RLK_PROFILE_NAME_MAX, "-_.:/[]@%");
 }
 
-/* ---- Reading a line -------------------------------------------------------------------------- */
+/* ---- Parsing a profile ----------------------------------------------------------------------- */
 
 /* The word at *@at, which moves past the word and its delimiter. */
 static struct rlk_word next_word(const char **at, const char *end, const char *ends_it)
@@ -105,42 +104,42 @@ static bool read_number(struct rlk_word word, uint32_t *number)
 	return n > 0 && n <= UINT32_MAX && i == word.len;
 }
 
-static bool add_node(struct rlk_used *used, struct rlk_word name, uint8_t list)
+static bool add_node(struct rlk_profile *profile, struct rlk_word name, uint8_t list)
 {
 	unsigned i = 0;
 
-	while (i < used->node_count && !rlk_word_is(used->nodes[i].name, name)) {
+	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
 		i++;
 	}
 	if (name.len == 0 || i == RLK_NODES_MAX) {
 		return false;
 	}
-	if (i == used->node_count) {
-		used->nodes[used->node_count++] = (struct rlk_used_node){.name = name};
+	if (i == profile->node_count) {
+		profile->nodes[profile->node_count++] = (struct rlk_profile_node){.name = name};
 	}
-	used->nodes[i].listed |= list;
+	profile->nodes[i].listed |= list;
 	return true;
 }
 
-bool rlk_used_read(struct rlk_used *used, const char *line, size_t len)
+bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len)
 {
 	const char *at = line, *end = line + len;
 	uint8_t list = 1;
 
-	memset(used, 0, sizeof *used);
-	if (!read_number(next_word(&at, end, " "), &used->max_ttl_ms)) {
+	memset(profile, 0, sizeof *profile);
+	if (!read_number(next_word(&at, end, " "), &profile->max_ttl_ms)) {
 		return false;
 	}
-	used->key_format = next_word(&at, end, " ");
+	profile->key_format = next_word(&at, end, " ");
 	while (at < end) {
 		struct rlk_word name = next_word(&at, end, ",|");
 
-		if (!add_node(used, name, list) || list > 2) {
+		if (!add_node(profile, name, list) || list > 2) {
 			return false;
 		}
 		list = (uint8_t)(list << (at < end && name.at[name.len] == '|'));
 	}
-	return used->key_format.len > 0 && used->node_count > 0;
+	return profile->key_format.len > 0 && profile->node_count > 0;
 }
 
 /* ---- Words ----------------------------------------------------------------------------------- */
@@ -190,46 +189,26 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
 	snprintf(who, RLK_WHO_MAX, "%s (%s, process %s of %s)", host, purpose, pid, user);
 }
 
-/* Append a whole line, or nothing if it does not fit. */
-static void add_line(char *words, size_t size, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void add_line(char *words, size_t size, const char *format, ...)
-{
-	size_t used = strlen(words), start = used;
-	va_list args;
-	int len;
-
-	if (used > 0 && used + 1 < size) {
-		words[used++] = '\n';
-	}
-	va_start(args, format);
-	len = vsnprintf(words + used, size - used, format, args);
-	va_end(args);
-	if (len < 0 || (size_t)len >= size - used) {
-		words[start] = '\0';
-	}
-}
-
 /* ---- Which nodes are the same? --------------------------------------------------------------- */
 
-static unsigned find_name(const struct rlk_used *used, struct rlk_word name)
+static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
 {
 	unsigned i = 0;
 
-	while (i < used->node_count && !rlk_word_is(used->nodes[i].name, name)) {
+	while (i < profile->node_count && !rlk_word_is(profile->nodes[i].name, name)) {
 		i++;
 	}
-	return i < used->node_count ? i : NOWHERE;
+	return i < profile->node_count ? i : NOWHERE;
 }
 
 /* For each node of one client, its position in the other client's list, or NOWHERE. The number in
- * the line that the other client has left on a server counts for more than equal names. */
+ * the line that the other client has stored on a server counts for more than equal names. */
 struct pairs {
 	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
 };
 
-static void pair_up(const struct rlk_used *ours, const struct rlk_other *other, struct pairs *pairs)
+static void pair_up(const struct rlk_profile *ours, const struct rlk_other *other,
+		    struct pairs *pairs)
 {
 	unsigned i, at;
 
@@ -237,13 +216,13 @@ static void pair_up(const struct rlk_used *ours, const struct rlk_other *other, 
 		pairs->theirs[i] = pairs->ours[i] = NOWHERE;
 	}
 	for (i = 0; i < ours->node_count; i++) {
-		if (other->number[i] != 0 && other->number[i] <= other->used.node_count) {
+		if (other->number[i] != 0 && other->number[i] <= other->profile.node_count) {
 			pairs->theirs[i] = other->number[i] - 1U;
 			pairs->ours[other->number[i] - 1] = i;
 		}
 	}
 	for (i = 0; i < ours->node_count; i++) {
-		at = find_name(&other->used, ours->nodes[i].name);
+		at = find_name(&other->profile, ours->nodes[i].name);
 		if (pairs->theirs[i] == NOWHERE && at != NOWHERE && pairs->ours[at] == NOWHERE) {
 			pairs->theirs[i] = at;
 			pairs->ours[at] = i;
@@ -259,13 +238,14 @@ struct count {
 	unsigned most;	       /* Nodes that may be in both lists. */
 };
 
-static bool is_in(const struct rlk_used *used, unsigned i, unsigned list)
+static bool is_in(const struct rlk_profile *profile, unsigned i, unsigned list)
 {
-	return i != NOWHERE && (used->nodes[i].listed >> list & 1) != 0;
+	return i != NOWHERE && (profile->nodes[i].listed >> list & 1) != 0;
 }
 
-static struct count count(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
-			  unsigned their_list, const struct pairs *pairs)
+static struct count count(const struct rlk_profile *ours, unsigned list,
+			  const struct rlk_other *other, unsigned their_list,
+			  const struct pairs *pairs)
 {
 	struct count count = {0};
 	unsigned i, open = 0, unknown = 0;
@@ -273,12 +253,12 @@ static struct count count(const struct rlk_used *ours, unsigned list, const stru
 	for (i = 0; i < ours->node_count; i++) {
 		if (is_in(ours, i, list)) {
 			count.ours++;
-			count.common += is_in(&other->used, pairs->theirs[i], their_list);
-			open += pairs->theirs[i] == NOWHERE && (other->open >> i & 1) != 0;
+			count.common += is_in(&other->profile, pairs->theirs[i], their_list);
+			open += pairs->theirs[i] == NOWHERE && (other->uncertain >> i & 1) != 0;
 		}
 	}
-	for (i = 0; i < other->used.node_count; i++) {
-		if (is_in(&other->used, i, their_list)) {
+	for (i = 0; i < other->profile.node_count; i++) {
+		if (is_in(&other->profile, i, their_list)) {
 			count.theirs++;
 			unknown += pairs->ours[i] == NOWHERE;
 		}
@@ -301,17 +281,17 @@ static int overlap(const struct count *count, unsigned common)
 
 /* The names of the nodes in @list that have no pair, as "a" or "a and b"; a name of another machine
  * with that machine. */
-static void name_unpaired(const struct rlk_used *used, unsigned list, const unsigned *pairs,
+static void name_unpaired(const struct rlk_profile *profile, unsigned list, const unsigned *pairs,
 			  char *text, size_t size)
 {
-	char name[RLK_USED_NAME_MAX + 1], *at;
+	char name[RLK_PROFILE_NAME_MAX + 1], *at;
 	size_t len = 0;
 	unsigned i;
 
 	text[0] = '\0';
-	for (i = 0; i < used->node_count && len < size; i++) {
-		if (is_in(used, i, list) && pairs[i] == NOWHERE) {
-			read_word(used->nodes[i].name, name, sizeof name);
+	for (i = 0; i < profile->node_count && len < size; i++) {
+		if (is_in(profile, i, list) && pairs[i] == NOWHERE) {
+			read_word(profile->nodes[i].name, name, sizeof name);
 			at = strchr(name, '@');
 			if (at != NULL) {
 				*at = '\0';
@@ -323,71 +303,68 @@ static void name_unpaired(const struct rlk_used *used, unsigned list, const unsi
 	}
 }
 
-static void tell_nodes(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
-		       unsigned their_list, const struct pairs *pairs, char *words, size_t size)
+/* Returns true if no list of ours can share a majority with a list of the other client. In that
+ * case, *@closest identifies the two lists that overlap most: ours in bit 0, and theirs in bit 1.
+ */
+static bool lists_conflict(const struct rlk_profile *ours, const struct rlk_other *other,
+			   const struct pairs *pairs, unsigned *closest)
+{
+	int most = -2 * RLK_NODES_MAX;
+	unsigned pair;
+
+	*closest = 0;
+	for (pair = 0; pair < 4; pair++) {
+		struct count n = count(ours, pair & 1, other, pair >> 1, pairs);
+
+		if (n.ours == 0 || n.theirs == 0) {
+			continue;
+		}
+		if (overlap(&n, n.most) > 0) {
+			return false;
+		}
+		if (overlap(&n, n.common) > most) {
+			most = overlap(&n, n.common);
+			*closest = pair;
+		}
+	}
+	return true;
+}
+
+static void describe_nodes(const struct rlk_profile *ours, unsigned list,
+			   const struct rlk_other *other, unsigned their_list,
+			   const struct pairs *pairs, char *words, size_t size)
 {
 	struct count n = count(ours, list, other, their_list, pairs);
 	char mine[512], theirs[512];
 
 	name_unpaired(ours, list, pairs->theirs, mine, sizeof mine);
-	name_unpaired(&other->used, their_list, pairs->ours, theirs, sizeof theirs);
+	name_unpaired(&other->profile, their_list, pairs->ours, theirs, sizeof theirs);
 	if (n.ours == n.theirs && n.ours - n.common <= NAMED_MAX && mine[0] != '\0' &&
 	    theirs[0] != '\0') {
-		add_line(words, size, "%s has %s in its list in place of %s: " NODES_STEP,
+		snprintf(words, size, "%s has %s in its list in place of %s: " NODES_STEP,
 			 other->who, theirs, mine);
 	} else if (n.common == n.ours) {
-		add_line(words, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
+		snprintf(words, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
 	} else if (n.common == n.theirs) {
-		add_line(words, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
+		snprintf(words, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
 	} else {
-		add_line(words, size,
+		snprintf(words, size,
 			 "%s uses %u nodes, and this client %u, and not enough of them are the "
 			 "same: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
 	}
 }
 
-/* If no lists fit, the message is about the two that come closest. */
-static enum rlk_match judge_nodes(const struct rlk_used *ours, const struct rlk_other *other,
-				  char *words, size_t size)
+static void describe_format(const struct rlk_profile *ours, const struct rlk_other *other,
+			    char *words, size_t size)
 {
-	enum rlk_match match = RLK_MISMATCHES;
-	unsigned pair, best = 0;
-	int most = -2 * RLK_NODES_MAX;
-	struct pairs pairs;
-
-	pair_up(ours, other, &pairs);
-	for (pair = 0; pair < 4; pair++) {
-		struct count n = count(ours, pair & 1, other, pair >> 1, &pairs);
-
-		if (n.ours == 0 || n.theirs == 0) {
-			continue;
-		}
-		if (overlap(&n, n.common) > 0) {
-			return RLK_MATCHES;
-		}
-		match = overlap(&n, n.most) > 0 ? RLK_MAY_MATCH : match;
-		if (overlap(&n, n.common) > most) {
-			most = overlap(&n, n.common);
-			best = pair;
-		}
-	}
-	if (match == RLK_MISMATCHES) {
-		tell_nodes(ours, best & 1, other, best >> 1, &pairs, words, size);
-	}
-	return match;
-}
-
-static void tell_format(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-			size_t size)
-{
-	char mine[RLK_USED_FORMAT_MAX + 1], theirs[RLK_USED_FORMAT_MAX + 1];
+	char mine[RLK_PROFILE_FORMAT_MAX + 1], theirs[RLK_PROFILE_FORMAT_MAX + 1];
 
 	read_word(ours->key_format, mine, sizeof mine);
-	read_word(other->used.key_format, theirs, sizeof theirs);
-	add_line(words, size,
+	read_word(other->profile.key_format, theirs, sizeof theirs);
+	snprintf(words, size,
 		 "%s uses the key format '%s', and this client '%s': their locks do not exclude "
 		 "each other. Next: give all clients the same key format",
 		 other->who, theirs, mine);
@@ -402,34 +379,16 @@ static const char *duration(uint32_t ms, char text[24])
 	return text;
 }
 
-static void tell_ttl(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-		     size_t size)
+static void describe_ttl(const struct rlk_profile *ours, const struct rlk_other *other, char *words,
+			 size_t size)
 {
 	char mine[24], theirs[24];
 
-	add_line(words, size,
+	snprintf(words, size,
 		 "%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too "
 		 "early. Next: give all clients the same maximum TTL",
-		 other->who, duration(other->used.max_ttl_ms, theirs),
+		 other->who, duration(other->profile.max_ttl_ms, theirs),
 		 duration(ours->max_ttl_ms, mine));
-}
-
-enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-			    size_t size)
-{
-	enum rlk_match match;
-
-	words[0] = '\0';
-	match = judge_nodes(ours, other, words, size);
-	if (!rlk_word_is(ours->key_format, other->used.key_format)) {
-		tell_format(ours, other, words, size);
-		match = RLK_MISMATCHES;
-	}
-	if (ours->max_ttl_ms != other->used.max_ttl_ms) {
-		tell_ttl(ours, other, words, size);
-		match = RLK_MISMATCHES;
-	}
-	return match;
 }
 
 /* ---- Is the other client at the same step of a change? --------------------------------------- */
@@ -437,8 +396,8 @@ enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other 
 #define BOTH_STEP "Next: give all clients both lists before any gets the new list alone"
 #define SAME_STEP "Next: give all clients the same list before the next step of the change"
 
-/* A node that cannot be identified yet is taken for the same, if it can be. */
-static bool is_same(const struct rlk_used *ours, unsigned list, const struct rlk_other *other,
+/* A node that cannot be identified yet is assumed to be the same, if it can be. */
+static bool is_same(const struct rlk_profile *ours, unsigned list, const struct rlk_other *other,
 		    unsigned their_list, const struct pairs *pairs)
 {
 	struct count n = count(ours, list, other, their_list, pairs);
@@ -446,46 +405,93 @@ static bool is_same(const struct rlk_used *ours, unsigned list, const struct rlk
 	return n.ours == n.theirs && n.most == n.ours;
 }
 
-static bool has_two_lists(const struct rlk_used *used)
+static bool has_two_lists(const struct rlk_profile *profile)
 {
 	unsigned i = 0;
 
-	while (i < used->node_count && !is_in(used, i, 1)) {
+	while (i < profile->node_count && !is_in(profile, i, 1)) {
 		i++;
 	}
-	return i < used->node_count;
+	return i < profile->node_count;
 }
 
-static bool is_at_other_step(const struct rlk_used *ours, const struct rlk_other *other,
-			     char *words, size_t size)
+static bool is_at_other_step(const struct rlk_profile *ours, const struct rlk_other *other,
+			     const struct pairs *pairs)
 {
 	bool same[RLK_LISTS_MAX][RLK_LISTS_MAX];
-	struct pairs pairs;
 	unsigned i;
 
-	pair_up(ours, other, &pairs);
 	for (i = 0; i < 4; i++) {
-		same[i & 1][i >> 1] = is_same(ours, i & 1, other, i >> 1, &pairs);
+		same[i & 1][i >> 1] = is_same(ours, i & 1, other, i >> 1, pairs);
 	}
-	if ((same[0][0] && same[1][1]) || (same[0][1] && same[1][0])) {
-		return false;
-	}
-	if (has_two_lists(ours)) {
-		add_line(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
-			 other->who,
-			 same[0][0] || same[0][1]   ? "the new list"
-			 : same[1][0] || same[1][1] ? "the old list"
-						    : "both lists");
-	} else {
-		add_line(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
-			 other->who, has_two_lists(&other->used) ? "two lists" : "another list");
-	}
-	return true;
+	return !((same[0][0] && same[1][1]) || (same[0][1] && same[1][0]));
 }
 
-bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
-		   char *words, size_t size)
+static bool shares_list(const struct rlk_profile *ours, unsigned list,
+			const struct rlk_other *other, const struct pairs *pairs)
 {
-	return rlk_mismatch(ours, other, words, size) == RLK_MISMATCHES ||
-	       (checks && is_at_other_step(ours, other, words, size));
+	return is_same(ours, list, other, 0, pairs) || is_same(ours, list, other, 1, pairs);
+}
+
+static void describe_step(const struct rlk_profile *ours, const struct rlk_other *other,
+			  const struct pairs *pairs, char *words, size_t size)
+{
+	if (has_two_lists(ours)) {
+		snprintf(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
+			 other->who,
+			 shares_list(ours, 0, other, pairs)   ? "the new list"
+			 : shares_list(ours, 1, other, pairs) ? "the old list"
+							      : "both lists");
+	} else {
+		snprintf(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
+			 other->who, has_two_lists(&other->profile) ? "two lists" : "another list");
+	}
+}
+
+/* ---- All differences ------------------------------------------------------------------------- */
+
+unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *other, bool strict)
+{
+	unsigned differences = 0, closest;
+	struct pairs pairs;
+
+	pair_up(ours, other, &pairs);
+	if (lists_conflict(ours, other, &pairs, &closest)) {
+		differences |= RLK_DIFFERENT_NODES;
+	}
+	if (!rlk_word_is(ours->key_format, other->profile.key_format)) {
+		differences |= RLK_DIFFERENT_KEY_FORMAT;
+	}
+	if (ours->max_ttl_ms != other->profile.max_ttl_ms) {
+		differences |= RLK_DIFFERENT_MAX_TTL;
+	}
+	if (strict && differences == 0 && is_at_other_step(ours, other, &pairs)) {
+		differences = RLK_DIFFERENT_STEP;
+	}
+	return differences;
+}
+
+void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_other *other,
+			   enum rlk_difference difference, char text[RLK_DIFFERENCE_TEXT_MAX])
+{
+	struct pairs pairs;
+	unsigned closest;
+
+	pair_up(ours, other, &pairs);
+	switch (difference) {
+	case RLK_DIFFERENT_NODES:
+		(void)lists_conflict(ours, other, &pairs, &closest);
+		describe_nodes(ours, closest & 1, other, closest >> 1, &pairs, text,
+			       RLK_DIFFERENCE_TEXT_MAX);
+		break;
+	case RLK_DIFFERENT_KEY_FORMAT:
+		describe_format(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
+		break;
+	case RLK_DIFFERENT_MAX_TTL:
+		describe_ttl(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
+		break;
+	case RLK_DIFFERENT_STEP:
+		describe_step(ours, other, &pairs, text, RLK_DIFFERENCE_TEXT_MAX);
+		break;
+	}
 }

@@ -1,51 +1,48 @@
-/* mismatch_rules.h - the line of settings that a client leaves on the servers, and whether two
- * such lines fit; pure.
+/* mismatch_rules.h - the settings that clients record on the servers, and the rules for comparing
+ * them. These functions perform no I/O.
  *
  * Two clients can hold one lock at the same time if their lists of nodes share no majority, or if
- * their key formats or longest TTLs differ. So each client leaves its settings on each server, and
- * reads those of other clients. The last three arguments of the script enrol do that; they may be
- * missing:
+ * their key formats or maximum TTLs differ. These three settings are a client's profile:
  *
- *   used    1 60000 lock:%25s lock1:6379,lock2:6379,lock3:6379|lock4:6379,lock5:6379,lock6:6379
- *           The number of this server in the client's list, the longest TTL in ms, the key format,
- *           and the names of the nodes, with a '|' before a second list. '': only read. The
- *           functions below write and read what follows the first number.
- *   client  the end of the name of the client's connections, host=web1/pid=4711/...: identity.h
- *   common  the key for the lines. It is redlock:incarnation:clients for the default user, unless
- *           the server is in cluster mode. Else '': then the key is that of the incarnation with
- *           ":clients" behind it, as it is if the user may not write the common key.
+ *   60000 lock:%25s lock1:6379,lock2:6379,lock3:6379|lock4:6379,lock5:6379,lock6:6379
  *
- * Letters, digits and -_.:/ are written as they are; so are {} in a key format, and []@% in a name.
- * All else is written as %XX. A local socket and a loopback address lead to another server on each
- * machine, so '@' and the name of the machine follow them; a loopback address is always called
- * localhost. A name of more than 72 characters, or a key format of more than 160, is cut to that
- * length and ends in '~' and a digest (FNV-1a, 8 hex digits). No password is ever among them.
+ * The maximum TTL is in milliseconds, and '|' precedes a second list of nodes. Letters, digits and
+ * -_.:/ are written literally, as are {} in a key format and []@% in a node's name. Any other byte
+ * is written as %XX. Because a Unix socket or a loopback address refers to a different server on
+ * each machine, it is followed by '@' and the host name, and every loopback address is written as
+ * localhost. A name longer than 72 characters, or a key format longer than 160, is truncated to
+ * that length and ends in '~' and a digest (FNV-1a, 8 hex digits). A profile contains no password.
  *
- * The key is a string that lives for 24 h after the last write. It has one line for all clients
- * with the same used, and at most eight lines, the one seen last at the top:
+ * Each client records its profile on every server, and reads the records of the other clients. The
+ * login script does this if it receives three optional arguments:
  *
- *   <came> <seen> <used> <client>
+ *   1. The position of this server in the client's list, starting at 1, then a space and the
+ *      profile. If this argument is empty, the script only reads.
+ *   2. The client's identity, such as host=web1/pid=4711/... (see identity.h).
+ *   3. The key for the records. This is redlock:incarnation:clients for the default user, unless
+ *      the server is in cluster mode. If the argument is empty, or the user may not write that key,
+ *      the script appends ":clients" to the incarnation key instead.
  *
- * came is when the line was added, and seen when a client with it was last seen, both in us of the
- * server's clock. With these arguments enrol answers two more elements:
+ * The key is a string that expires 24 hours after the last write. It holds up to eight records, one
+ * per line, with the most recently seen first. Clients with the same position and profile share a
+ * record. Its times are in microseconds on the server's clock:
  *
- *   came    of this client's line; now, if the line was not there
- *   lines   those of other clients; then a line "?" if some may be missing
+ *   <first seen> <last seen> <position> <profile> <identity>
  *
- * A client that stays connected runs the script clients on the same connection, after a third of
- * its longest TTL, but at least every 20 s. The arguments are the same three, and the answer is
- * {the server's time, came, lines}. No lock waits for it.
+ * The script appends two elements to its reply: the time at which this client's record was first
+ * seen, which is the current time for a new record, and the other records. A final line "?" means
+ * that some records may be missing.
  *
- * A line counts for its longest TTL, with drift, after seen. Two clients fit if key format and
- * longest TTL are the same, and each has a list such that any majorities of the two lists meet. A
- * node is the same for both if it has the same name, or if the other client's line is on it with
- * its number.
+ * A connected client refreshes its record with the script "clients" after a third of its maximum
+ * TTL, but at least every 20 seconds. That script has the same three arguments, and returns the
+ * server's time followed by the same two elements. A record is ignored once it has not been seen
+ * for its own maximum TTL, plus the allowance for clock drift.
  *
- * These clients are not noticed:
- *   - clients that share no server, or use different databases of it;
- *   - named users whose key formats differ; a named user and the default user, unless the key
- *     format is %s;
- *   - clients without a right to scripts, and other libraries. */
+ * A mismatch cannot be detected:
+ *   - between clients that share no server, or use different databases on it;
+ *   - between named users with different key formats, or between a named user and the default user
+ *     unless the key format is %s;
+ *   - with clients that lack permission to run scripts, or that use another library. */
 #ifndef RLK_REDIS_MISMATCH_RULES_H
 #define RLK_REDIS_MISMATCH_RULES_H
 
@@ -55,81 +52,86 @@
 
 #include "../core/ports.h"
 
-/* ---- The line -------------------------------------------------------------------------------- */
+/* ---- Profiles -------------------------------------------------------------------------------- */
 
-#define RLK_USED_NAME_MAX 72
-#define RLK_USED_FORMAT_MAX 160
-/* Twice the nodes, since each may be in both lists. */
-#define RLK_USED_MAX (16 + RLK_USED_FORMAT_MAX + 2 * RLK_NODES_MAX * (RLK_USED_NAME_MAX + 1))
+#define RLK_PROFILE_NAME_MAX 72
+#define RLK_PROFILE_FORMAT_MAX 160
+/* Each node is counted twice, because it may be in both lists. */
+#define RLK_PROFILE_MAX                                                                            \
+	(16 + RLK_PROFILE_FORMAT_MAX + 2 * RLK_NODES_MAX * (RLK_PROFILE_NAME_MAX + 1))
 
+/* A part of a longer string. It is not terminated. */
 struct rlk_word {
-	const char *at; /* Points into the line. */
+	const char *at;
 	size_t len;
 };
 
-struct rlk_used_node {
+struct rlk_profile_node {
 	struct rlk_word name;
-	uint8_t listed; /* Bit 0: in the first list; bit 1: in the second one. */
+	uint8_t listed; /* Bit 0 is set if the node is in the first list, bit 1 for the second. */
 };
 
-struct rlk_used {
+/* A parsed profile, which points into its text. */
+struct rlk_profile {
 	uint32_t max_ttl_ms;
 	struct rlk_word key_format;
 	unsigned node_count;
-	struct rlk_used_node nodes[RLK_NODES_MAX]; /* Each once, in the order of the line. */
+	struct rlk_profile_node nodes[RLK_NODES_MAX]; /* In order, without duplicates. */
 };
 
 bool rlk_word_is(struct rlk_word a, struct rlk_word b);
 
-/* Begin a line. Returns where it ends. */
-char *rlk_used_begin(char *line, uint32_t max_ttl_ms, const char *key_format);
-/* Add a node to it. @before: ' ' for the first one, '|' for the first of the second list, else ','.
- * @host: the name of this machine, of plain characters. */
-char *rlk_used_add(char *end, char before, const char *address, const char *host);
+/* Writes the start of a profile to @line, and returns the end of the text. */
+char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format);
+/* Appends a node, and returns the new end. The separator @before is ' ' for the first node, '|' for
+ * the first node of the second list, and ',' otherwise. @host is the name of this machine, already
+ * percent-encoded. */
+char *rlk_profile_add(char *end, char before, const char *address, const char *host);
 
-/* False: @line does not have this format. */
-bool rlk_used_read(struct rlk_used *used, const char *line, size_t len);
+/* Parses a profile. Returns false if @line is malformed. */
+bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len);
 
-/* ---- Do two clients fit? --------------------------------------------------------------------- */
+/* ---- Comparing two clients ------------------------------------------------------------------- */
 
-/* Can a client with other settings hold a lock that this one holds, too?
- *
- * Not if both use the same key format, and each has a list such that the majorities of the two
- * always meet. So a list of three fits the same three and a fourth server, and it fits a client
- * that has this list and a new one.
- *
- * Two clients may know one server by different names. So the line that a client leaves on a server
- * says which number that server has in the client's list. */
-
-/* Of a client, as "web2 (backup.sh, process 4711 of bob)". */
+/* The size of a client's description, such as "web2 (backup.sh, process 4711 of bob)". */
 #define RLK_WHO_MAX 256
+#define RLK_DIFFERENCE_TEXT_MAX 1536
 
-/* Clients that have left the same line, as found on our nodes. */
+/* What our nodes have recorded about the clients that share one profile.
+ *
+ * Two clients may know a server by different names, so nodes are matched by the position in the
+ * record that was found on them, and only then by name. */
 struct rlk_other {
-	struct rlk_used used;
-	char who[RLK_WHO_MAX]; /* The one that was seen last. */
-	/* For each of our nodes, by its number in our line less 1: its number in the other client's
-	 * list; 0: the other client's line is not on that node. */
+	struct rlk_profile profile;
+	char who[RLK_WHO_MAX]; /* Describes the client that was seen last. */
+	/* For each node in our profile, its position in the other profile, starting at 1, or 0 if
+	 * the node has no record of that profile. */
 	uint8_t number[RLK_NODES_MAX];
-	/* A bit for each of our nodes where the other client's line cannot be expected yet: these
-	 * nodes may be in its list under another name. */
-	uint32_t open;
+	/* A bit for each of our nodes on which a missing record proves nothing yet. The other
+	 * client may be using such a node under another name. */
+	uint32_t uncertain;
 };
 
-enum rlk_match { RLK_MATCHES, RLK_MAY_MATCH, RLK_MISMATCHES };
+enum rlk_difference {
+	/* The clients have no pair of lists whose majorities always overlap. For example, three
+	 * nodes are compatible with the same three plus a fourth, but not with two more. */
+	RLK_DIFFERENT_NODES = 1,
+	RLK_DIFFERENT_KEY_FORMAT = 2,
+	RLK_DIFFERENT_MAX_TTL = 4,
+	/* The profiles are compatible, but the lists are not identical, so the clients are at
+	 * different steps of a change of servers. */
+	RLK_DIFFERENT_STEP = 8
+};
 
-/* Turn @name, "host=web2/pid=4711/user=bob/for=backup.sh/id=...", into words for people. */
+/* Formats an identity, such as "host=web2/pid=4711/user=bob/for=backup.sh/id=...", for messages. */
 void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name);
 
-/* Do the two clients fit? If not, write a line for each difference to @words, as many whole lines
- * as have room. */
-enum rlk_match rlk_mismatch(const struct rlk_used *ours, const struct rlk_other *other, char *words,
-			    size_t size);
-/* Is there something to report about the other client? If so, write it to @words. A client that
- * acquires locks objects only to a mismatch, so that it works during a change of servers. With
- * @checks, as for "redlock status", it also objects to lists that fit but are not the same: that
- * client is at another step of the change. */
-bool rlk_objection(const struct rlk_used *ours, const struct rlk_other *other, bool checks,
-		   char *words, size_t size);
+/* Returns a bit mask of enum rlk_difference, or 0 if no difference is certain. RLK_DIFFERENT_STEP
+ * is reported only if @strict is set, as for "redlock status", because clients that acquire locks
+ * must keep working during a change of servers. */
+unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *other, bool strict);
+/* Writes a one-line message about one of the differences that rlk_mismatch() has returned. */
+void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_other *other,
+			   enum rlk_difference difference, char text[RLK_DIFFERENCE_TEXT_MAX]);
 
 #endif

@@ -1,18 +1,21 @@
-/* warnings.c - warns of servers and other clients that may give a lock two holders, of keys
- * that may not be locks, and of TLS files that cannot be reloaded.
+/* warnings.c - issues the warnings of a client. Every warning passes through rlk_warn():
  *
- * Every language writes these lines to its log as they are, so they name no option of C and no flag
- * of the command, except for a TLS file, which each platform names in its own way.
- * mismatch_rules.c has the words about other clients. */
+ *   rlk_warn() --+--> on_warning, in the client's next turn
+ *                +--> the trace, with the prefix "warning: "
+ *                +--> the error of redlock_client_new(), while that function runs
+ *                +--> completions and the packages' logs, after it has returned
+ *
+ * The packages log the lines of the last outlet unchanged, so those name no option of C and no flag
+ * of the command, except for a TLS file, which each platform names in its own way. */
 #include "warnings.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../text/digest.h"
 #include "../text/eviction.h"
-#include "../text/other_type.h"
-#include "../text/tls_warning.h"
+#include "../text/status.h"
 #include "link.h"
 #include "server_error.h"
 #include "server_info.h"
@@ -20,78 +23,149 @@
 #define PREFIX "warning: "
 #define TEXT_MAX 1024
 
-static bool is_new(struct rlk_warnings *warnings, uint64_t cause)
+/* Each kind has its own limit, so that it can neither flood the log nor crowd out other kinds. */
+static unsigned limit_of(enum redlock_warning_kind kind)
 {
-	unsigned i = 0;
+	switch (kind) {
+	case REDLOCK_WARNING_KEY_TYPE:
+	case REDLOCK_WARNING_MAX_HOLD:
+		return 16;
+	case REDLOCK_WARNING_TLS_RELOAD:
+		return 32;
+	default:
+		return RLK_WARNINGS_MAX;
+	}
+}
 
-	while (i < warnings->count && warnings->causes[i] != cause) {
+static bool is_new(struct rlk_warnings *warnings, enum redlock_warning_kind kind, uint64_t cause)
+{
+	unsigned count = warnings->counts[kind], i = 0;
+
+	while (i < count && warnings->causes[kind][i] != cause) {
 		i++;
 	}
-	if (i < warnings->count || i == RLK_WARNINGS_MAX) {
+	if (i < count || count == limit_of(kind)) {
 		return false;
 	}
-	warnings->causes[warnings->count++] = cause;
+	warnings->causes[kind][warnings->counts[kind]++] = cause;
 	return true;
 }
 
-void rlk_warn_once(struct rlk_links *all, uint64_t cause, const char *line, size_t len)
+static void make_printable(char *text, size_t len)
 {
-	const struct rlk_cluster *cluster = all->cluster;
-	char traced[sizeof PREFIX + TEXT_MAX], *at;
+	size_t i;
 
-	if (!is_new(&all->warnings, cause)) {
-		return;
-	}
-	snprintf(traced, sizeof traced, PREFIX "%.*s", (int)len, line);
-	for (at = traced; *at != '\0'; at++) {
-		if (*at < ' ' || *at > '~') {
-			*at = '?';
+	for (i = 0; i < len; i++) {
+		if (text[i] < ' ' || text[i] > '~') {
+			text[i] = '?';
 		}
 	}
-	if (all->warnings.queue != NULL) {
-		all->warnings.queue(traced + strlen(PREFIX), all->warnings.data);
+}
+
+/* Most warnings arise inside hiredis, where the program could not safely call the library. If there
+ * is no memory for the copy, only the other outlets receive the warning. */
+static void add_pending(struct rlk_links *all, enum redlock_warning_kind kind, const char *subject,
+			const char *text)
+{
+	size_t subject_size = strlen(subject) + 1, text_size = strlen(text) + 1;
+	struct rlk_pending_warning **end = &all->warnings.pending, *added;
+
+	added = all->allocator->calloc(1, sizeof *added + subject_size + text_size,
+				       all->allocator->data);
+	if (added == NULL) {
+		return;
+	}
+	added->warning.kind = kind;
+	added->warning.subject = memcpy(added->strings, subject, subject_size);
+	added->warning.text = memcpy(added->strings + subject_size, text, text_size);
+	make_printable(added->strings, subject_size - 1);
+	while (*end != NULL) {
+		end = &(*end)->next;
+	}
+	*end = added;
+}
+
+void rlk_warnings_pop(struct rlk_links *all)
+{
+	struct rlk_pending_warning *oldest = all->warnings.pending;
+
+	all->warnings.pending = oldest->next;
+	all->allocator->free(oldest, all->allocator->data);
+}
+
+void rlk_warnings_close(struct rlk_links *all)
+{
+	all->warnings.has_callback = false;
+	while (all->warnings.pending != NULL) {
+		rlk_warnings_pop(all);
+	}
+}
+
+void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t cause,
+	      const char *subject, const char *format, ...)
+{
+	const struct rlk_cluster *cluster = all->cluster;
+	struct rlk_warnings *warnings = &all->warnings;
+	char traced[sizeof PREFIX + TEXT_MAX], *text;
+	va_list args;
+
+	if (!is_new(warnings, kind, cause)) {
+		return;
+	}
+	text = stpcpy(traced, PREFIX);
+	va_start(args, format);
+	vsnprintf(text, TEXT_MAX + 1, format, args);
+	va_end(args);
+	if (warnings->error != NULL) {
+		rlk_error(warnings->error, 0, "%s%s%s",
+			  warnings->in_error ? warnings->error->text : "",
+			  warnings->in_error ? "; " : "", text);
+		warnings->in_error = true;
+	}
+	make_printable(text, strlen(text));
+	if (warnings->has_callback) {
+		add_pending(all, kind, subject, text);
+	}
+	/* The packages already report max_hold_ms, in the at-risk notice of each lease. */
+	if (warnings->queue != NULL && kind != REDLOCK_WARNING_MAX_HOLD) {
+		warnings->queue(text, warnings->data);
 	}
 	if (cluster->ports->trace != NULL) { /* rlk_trace() would cut the line. */
 		cluster->ports->trace(cluster->world, traced);
 	}
 }
 
-/* ---- Servers --------------------------------------------------------------------------------- */
-
-enum danger { EVICTION, UNSEEN_FAILOVER };
-
-static void warn(struct rlk_link *link, enum danger danger, const char *line)
+static uint64_t digest_of(const char *text)
 {
-	const char *address = link->url.address;
-
-	rlk_warn_once(link->all, rlk_digest(address, strlen(address)) + danger, line, strlen(line));
+	return rlk_digest(text, strlen(text));
 }
+
+/* ---- Servers --------------------------------------------------------------------------------- */
 
 static void warn_of_eviction(struct rlk_link *link)
 {
-	char line[TEXT_MAX], policy[RLK_WORD_MAX];
+	const char *address = link->url.address;
+	char policy[RLK_WORD_MAX];
 
 	rlk_server_text(link, policy, sizeof policy, link->server.eviction,
 			strlen(link->server.eviction));
-	snprintf(line, sizeof line,
+	rlk_warn(link->all, REDLOCK_WARNING_EVICTION, digest_of(address), address,
 		 "%s may evict locks when its memory is full (maxmemory-policy %s), and then two "
 		 "clients may hold one lock. Next: set its maxmemory-policy to noeviction",
-		 link->url.address, policy);
-	warn(link, EVICTION, line);
+		 address, policy);
 }
 
 static void warn_of_failovers(struct rlk_link *link, const char *why)
 {
 	bool denied = rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_NONE) ==
 		      REDLOCK_NODE_ERROR_NOPERM_INFO;
-	char line[TEXT_MAX];
+	const char *address = link->url.address;
 
-	snprintf(line, sizeof line,
+	rlk_warn(link->all, REDLOCK_WARNING_UNSEEN_FAILOVERS, digest_of(address), address,
 		 "%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: "
 		 "%s, or accept the risk with 'unseen-failovers = accept' in the settings file",
-		 link->url.address, rlk_server_info_unnoticed(link), why,
+		 address, rlk_server_info_unnoticed(link), why,
 		 denied ? "grant +info to its ACL user" : "use a server whose INFO has a run_id");
-	warn(link, UNSEEN_FAILOVER, line);
 }
 
 static void set_bit(uint32_t *nodes, const struct rlk_link *link, bool set)
@@ -120,52 +194,40 @@ void rlk_warn_of_server(struct rlk_link *link)
 	}
 }
 
-/* ---- Keys ------------------------------------------------------------------------------------ */
-
-/* A program may use any number of names, and must still get the warnings about servers. */
-#define KEYS_MAX 16
+/* ---- Locks ----------------------------------------------------------------------------------- */
 
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type)
 {
-	struct rlk_warnings *warnings = &link->all->warnings;
-	char line[TEXT_MAX], shown[RLK_KEY_SHOWN_MAX + 1], word[RLK_WORD_MAX] = "";
-	unsigned before = warnings->count;
+	char shown[RLK_KEY_SHOWN_MAX + 1], word[RLK_WORD_MAX] = "";
 	bool known = type[0] != '\0';
 
-	if (warnings->key_count == KEYS_MAX) {
-		return;
-	}
 	key_len = key_len < RLK_KEY_SHOWN_MAX ? key_len : RLK_KEY_SHOWN_MAX;
 	rlk_server_text(link, shown, sizeof shown, key, key_len);
 	if (known) {
 		rlk_server_text(link, word, sizeof word, type, strlen(type));
 	}
-	snprintf(line, sizeof line,
-		 RLK_WARNING_OTHER_TYPE
-		 "%s' %s%s and expires, so it is treated as a lock that another library holds%s",
+	rlk_warn(link->all, REDLOCK_WARNING_KEY_TYPE, rlk_digest(key, key_len), shown,
+		 "the key '%s' %s%s and expires, so it is treated as a lock that another library "
+		 "holds%s",
 		 shown, known ? "has the type " : "is not a string", word,
 		 known ? "" : " (to see its type, grant +type to the ACL user)");
-	/* The complement keeps a key apart from a server with the same name. */
-	rlk_warn_once(link->all, ~rlk_digest(key, key_len), line, strlen(line));
-	warnings->key_count += warnings->count - before;
+}
+
+void rlk_warn_of_max_hold(struct rlk_links *all, const char *name, size_t len)
+{
+	char shown[RLK_KEY_SHOWN_MAX + 1] = "";
+
+	len = len < RLK_KEY_SHOWN_MAX ? len : RLK_KEY_SHOWN_MAX;
+	make_printable(memcpy(shown, name, len), len);
+	rlk_warn(all, REDLOCK_WARNING_MAX_HOLD, rlk_digest(name, len), shown,
+		 "the lease of '%s' expires soon, because max_hold_ms allows no further renewal",
+		 shown);
 }
 
 /* ---- TLS files ------------------------------------------------------------------------------- */
 
-/* Files may be renewed any number of times, so these warnings have a limit of their own, too. */
-#define TLS_FAILURES_MAX 32
-
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why)
 {
-	struct rlk_warnings *warnings = &all->warnings;
-	unsigned before = warnings->count;
-	char line[TEXT_MAX];
-
-	if (warnings->tls_count == TLS_FAILURES_MAX) {
-		return;
-	}
-	snprintf(line, sizeof line, RLK_WARNING_TLS_FILES "%s", why);
-	rlk_warn_once(all, rlk_digest(line, strlen(line)) + warnings->tls_reloads, line,
-		      strlen(line));
-	warnings->tls_count += warnings->count - before;
+	rlk_warn(all, REDLOCK_WARNING_TLS_RELOAD, digest_of(why) + all->warnings.tls_reloads, "",
+		 "the TLS files cannot be reloaded, so the previous ones are still used: %s", why);
 }

@@ -1,31 +1,51 @@
-/* warnings.h - warns of servers and other clients that may give a lock two holders, of keys
- * that may not be locks, and of TLS files that cannot be reloaded. */
+/* warnings.h - issues the warnings of a client. */
 #ifndef RLK_REDIS_WARNINGS_H
 #define RLK_REDIS_WARNINGS_H
 
+#include <redlock/redlock.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* A client gives no more warnings than this, so servers cannot flood the log. */
-#define RLK_WARNINGS_MAX 128
+#define RLK_WARNING_KINDS (REDLOCK_WARNING_MAX_HOLD + 1)
+/* The highest limit that any kind has. */
+#define RLK_WARNINGS_MAX 64
 
 struct rlk_link;
 struct rlk_links;
 
-/* Of all links of a client. */
+/* A warning that is waiting for on_warning. It is one block from the client's allocator. */
+struct rlk_pending_warning {
+	struct rlk_pending_warning *next;
+	struct redlock_warning warning;
+	char strings[];
+};
+
+/* The state that all links of a client share. */
 struct rlk_warnings {
-	/* Gets each warning, as the trace does; or NULL. It runs inside hiredis, so it may only
-	 * queue the line. */
+	/* Receives the lines for completions and the packages' logs, or is NULL. It runs inside
+	 * hiredis, so it may only queue the line. */
 	void (*queue)(const char *line, void *data);
 	void *data;
-	bool accepts_unseen; /* No warning of failovers that may go unnoticed. */
-	unsigned count;
-	unsigned key_count;		   /* Those of them that are about keys. */
-	unsigned tls_count;		   /* Those that are about TLS files. */
-	unsigned tls_reloads;		   /* How often those files have been reloaded. */
-	uint64_t causes[RLK_WARNINGS_MAX]; /* A digest for each warning so far. */
+	struct redlock_error *error; /* Receives warnings while the client is being created. */
+	bool in_error;		     /* At least one warning was stored there. */
+	bool has_callback;	     /* The program has set on_warning. */
+	bool accepts_unseen;	     /* Suppresses REDLOCK_WARNING_UNSEEN_FAILOVERS. */
+	unsigned tls_reloads;	     /* How often the TLS files have been reloaded. */
+	struct rlk_pending_warning *pending; /* Oldest first. */
+	/* The warnings issued so far. */
+	uint8_t counts[RLK_WARNING_KINDS];
+	uint64_t causes[RLK_WARNING_KINDS][RLK_WARNINGS_MAX];
 };
+
+/* Sends a warning to all outlets, unless @kind has reached its limit or has already been issued for
+ * @cause, which is any number that identifies the condition. */
+void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t cause,
+	      const char *subject, const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Frees the oldest pending warning, which must exist. */
+void rlk_warnings_pop(struct rlk_links *all);
+/* Frees all pending warnings, and queues no further ones for on_warning. */
+void rlk_warnings_close(struct rlk_links *all);
 
 /* A log-in is over: note for reports whether the server may evict keys or fail over unnoticed, and
  * warn of that once. */
@@ -34,7 +54,7 @@ void rlk_warn_of_server(struct rlk_link *link);
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
 /* Warn that the TLS files cannot be reloaded, once for each reason until they have been. */
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why);
-/* Warn with the @len bytes at @line, unless that was done for the same @cause, a digest. */
-void rlk_warn_once(struct rlk_links *all, uint64_t cause, const char *line, size_t len);
+/* Warn that a lease of the resource @name has reached max_hold_ms, once for each name. */
+void rlk_warn_of_max_hold(struct rlk_links *all, const char *name, size_t len);
 
 #endif

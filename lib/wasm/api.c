@@ -148,7 +148,7 @@ EXPORT(open) int rlk_open(const char *urls, size_t count)
 /* After open() has succeeded, and before any other call: a warning for the log, or NULL. */
 EXPORT(warning) const char *rlk_warning(void)
 {
-	return strcmp(rlk_error_now.text, redlock_strerror(0)) != 0 ? rlk_error_now.text : NULL;
+	return rlk_client_here->links.warnings.in_error ? rlk_error_now.text : NULL;
 }
 
 /* Has a quorum been connected? */

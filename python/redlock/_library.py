@@ -63,6 +63,8 @@ class Options(ctypes.Structure):
         ("on_quorum_data", _at),
         ("mismatch", _int),
         ("reserved", _u32),
+        ("on_warning", _at),
+        ("on_warning_data", _at),
         # END generated
     ]
 

@@ -32,6 +32,11 @@ def test_the_verb_lock_warns_of_a_mismatch_too(other):
     assert result.err.startswith("redlock: b: warning: ") and THREE in result.err
 
 
+def test_a_machine_that_skips_the_job_prints_no_warning(other):
+    result = redlock(f"run -n --quiet-if-held {SHORT} a echo ran")
+    assert (result.out, result.err) == ("", "")
+
+
 @pytest.mark.parametrize("wait", ["-n", "-w 1"])
 def test_a_client_that_refuses_runs_nothing(other, wait):
     result = redlock(f"run {wait} {SHORT} --mismatch refuse b echo ran")

@@ -191,7 +191,7 @@ END_TEST
 
 START_TEST(a_client_says_whether_locks_can_be_had_and_what_it_decides)
 {
-	std::atomic<int> status(1), lines(0);
+	std::atomic<int> status(1), lines(0), warning(-1);
 	redlock::options given;
 
 	given.when_quorum = [&](const redlock::event &now) {
@@ -200,6 +200,11 @@ START_TEST(a_client_says_whether_locks_can_be_had_and_what_it_decides)
 		throw std::runtime_error("without an effect");
 	};
 	given.when_traced = [&](const char *line) { lines += std::strlen(line) > 0; };
+	given.tls_ca_file = "unused.pem";
+	given.on_warning_data = &warning;
+	given.on_warning = [](redlock_client *, const redlock_warning *issued, void *kind) {
+		*static_cast<std::atomic<int> *>(kind) = issued->kind;
+	};
 	redlock::client first = opened(given);
 	given = redlock::options();
 	redlock::client nodes(std::move(first));
@@ -210,6 +215,7 @@ START_TEST(a_client_says_whether_locks_can_be_had_and_what_it_decides)
 	server_kill(&rig.servers.at[1]);
 	until([&] { return status == REDLOCK_ENOQUORUM; });
 	ck_assert_int_gt(lines, 0);
+	ck_assert_int_eq(warning, REDLOCK_WARNING_TLS_UNUSED);
 }
 END_TEST
 

@@ -1,4 +1,5 @@
-/* test_warnings.c - how warnings reach a C program: in the trace, in reports and in completions. */
+/* test_warnings.c - how warnings reach a C program: through on_warning, in the trace, in reports
+ * and in completions. */
 #include <poll.h>
 #include <pthread.h>
 #include <redlock/completions.h>
@@ -12,6 +13,7 @@
 #define UNSEEN "may go unnoticed"
 
 static char heard[8192];
+static unsigned traced_mismatches;
 
 static void note(const char *lines)
 {
@@ -23,6 +25,7 @@ static void note(const char *lines)
 static void hear(struct redlock_client *from, const char *line, void *data)
 {
 	(void)from, (void)data;
+	traced_mismatches += strncmp(line, "mismatch: ", strlen("mismatch: ")) == 0;
 	if (strncmp(line, "warning: ", strlen("warning: ")) == 0) {
 		note(line);
 	}
@@ -36,6 +39,29 @@ static unsigned times(const char *words)
 		count++;
 	}
 	return count;
+}
+
+static unsigned kinds[REDLOCK_WARNING_MAX_HOLD + 1];
+static char subject[256];
+static pthread_t warned_on;
+
+/* Also checks that the trace has received the same text. */
+static void on_warning(struct redlock_client *from, const struct redlock_warning *warning,
+		       void *data)
+{
+	ck_assert_ptr_nonnull(from);
+	ck_assert_ptr_eq(data, kinds);
+	ck_assert_uint_eq(times(warning->text), 1);
+	kinds[warning->kind]++;
+	(void)snprintf(subject, sizeof subject, "%s", warning->subject);
+	warned_on = pthread_self();
+}
+
+static void listen_for_warnings(void)
+{
+	rig.options.trace = hear;
+	rig.options.on_warning = on_warning;
+	rig.options.on_warning_data = kinds;
 }
 
 /* ---- The trace and reports ------------------------------------------------------------------- */
@@ -65,7 +91,7 @@ static void change_policy(const char *policy, uint32_t nodes)
 
 RIG_TEST(reports_follow_the_eviction_policy_and_the_trace_warns_once, rig_3_alone)
 {
-	rig.options.trace = hear;
+	listen_for_warnings();
 	rig_connect();
 	ck_assert_uint_eq(evicting_nodes(), 0);
 	ck_assert_str_eq(heard, "");
@@ -75,6 +101,8 @@ RIG_TEST(reports_follow_the_eviction_policy_and_the_trace_warns_once, rig_3_alon
 	ck_assert_uint_eq(times("\n"), 1);
 	ck_assert_uint_eq(times(EVICTS), 1);
 	ck_assert_uint_eq(times(rig.servers.at[1].address), 1);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_EVICTION], 1);
+	ck_assert_str_eq(subject, rig.servers.at[1].address);
 }
 
 RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_3)
@@ -85,11 +113,13 @@ RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_
 	(void)snprintf(format, sizeof format, "%0140d%%s", 0);
 	rig.options.key_format = format;
 	rig.options.max_ttl_ms += 1000;
-	rig.options.trace = hear;
+	listen_for_warnings();
 	other = rig_connected_client();
 	ck_assert_uint_eq(times("\n"), 2);
 	ck_assert_uint_eq(times("the same key format\n"), 1);
 	ck_assert_uint_eq(times("the same maximum TTL\n"), 1);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_MISMATCH], 2);
+	ck_assert_uint_eq(traced_mismatches, 2);
 	close_sync(&rig.loop, other);
 	rig_do("FLUSHALL");
 }
@@ -106,12 +136,131 @@ RIG_TESTS(failovers_are_warned_of_unless_the_settings_accept_them, NULL, 0, 2)
 	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "warnings.conf", 1), 0);
 	unsetenv("REDLOCK_NODES");
 	rig.options.guard = REDLOCK_GUARD_ON;
-	rig.options.trace = hear;
+	listen_for_warnings();
 	ck_assert_int_eq(redlock_client_new(&rig.client, &rig.loop, NULL, 0, &rig.options, NULL),
 			 0);
 	ck_assert_int_eq(remove("warnings.conf"), 0);
 	rig_wait_connected(rig.client, 1);
 	ck_assert_uint_eq(times(UNSEEN), _i == 1 ? 0 : 1);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_UNSEEN_FAILOVERS], times(UNSEEN));
+}
+
+/* ---- The callback ---------------------------------------------------------------------------- */
+
+static void rig_listening(void)
+{
+	rig_open(1, NULL);
+	listen_for_warnings();
+}
+
+RIG_TEST(warnings_about_options_are_in_the_error_and_reach_the_callback_later, rig_listening)
+{
+	const char *url = rig.urls[0];
+	struct redlock_client *created;
+	struct redlock_error error;
+
+	rig.options.tls_ca_file = "ca.pem";
+	ck_assert_int_eq(setenv("REDLOCK_KEY_FORMAT", "x%s", 1), 0);
+	ck_assert_int_eq(redlock_client_new(&created, &rig.loop, &url, 1, &rig.options, &error), 0);
+	ck_assert_ptr_eq(strstr(error.text, "tls_ca_file: "), error.text);
+	ck_assert_ptr_nonnull(strstr(error.text, "not encrypted; REDLOCK_KEY_FORMAT: ignored"));
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_TLS_UNUSED], 0);
+	close_sync(&rig.loop, created);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_TLS_UNUSED], 1);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_ENVIRONMENT], 1);
+}
+
+RIG_TEST(a_blocking_client_warns_on_its_own_thread, rig_listening)
+{
+	rig.options.tls_ca_file = "ca.pem";
+	ck_assert_int_eq(redlock_blocking_close(opened()), 0);
+	ck_assert_str_eq(subject, "tls_ca_file");
+	ck_assert(!pthread_equal(warned_on, pthread_self()));
+}
+
+static void on_closed(struct redlock_client *from, int status, const void *unused, void *closed)
+{
+	(void)from, (void)status, (void)unused;
+	*(bool *)closed = true;
+}
+
+static void close_client(struct redlock_client *from, const struct redlock_warning *warning,
+			 void *closed)
+{
+	ck_assert_int_eq(redlock_client_close(from, on_closed, closed), 0);
+	note(warning->text);
+}
+
+RIG_TEST(the_callback_may_close_the_client, rig_listening)
+{
+	bool closed = false;
+
+	rig_do("CONFIG SET maxmemory-policy allkeys-lru");
+	rig.options.trace = NULL;
+	rig.options.on_warning = close_client;
+	rig.options.on_warning_data = &closed;
+	(void)rig_client();
+	loop_wait(&rig.loop, &closed);
+	ck_assert_uint_eq(times(EVICTS), 1);
+}
+
+static bool is_positive(void *count)
+{
+	return *(unsigned *)count > 0;
+}
+
+RIG_TEST(a_kind_that_reaches_its_limit_does_not_silence_others, rig_listening)
+{
+	struct inspected seen;
+	char name[16];
+
+	rig_connect();
+	for (unsigned i = 0; i < 20; i++) {
+		(void)snprintf(name, sizeof name, "hash%u", i);
+		rig_do("HSET %s a b", name);
+		rig_do("EXPIRE %s 600", name);
+		inspect_sync(&rig.loop, rig.client, name, &seen);
+		rig_do("DEL %s", name);
+	}
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_KEY_TYPE], 16);
+	ck_assert_str_eq(subject, "hash15");
+	rig_do("CONFIG SET maxmemory-policy allkeys-lru");
+	rig_do("CLIENT KILL TYPE normal");
+	loop_until(&rig.loop, is_positive, &kinds[REDLOCK_WARNING_EVICTION], "the warning");
+}
+
+RIG_TEST(max_hold_causes_a_warning_without_on_at_risk, rig_listening)
+{
+	struct redlock_lock_options options;
+	struct redlock_lock *lock;
+
+	redlock_lock_options_init(&options);
+	options.max_hold_ms = 30000;
+	options.at_risk_ms = 29950;
+	rig_connect();
+	lock = rig_lock_with(rig.client, "two\nlines", &options);
+	rig_acquire(lock);
+	loop_until(&rig.loop, is_positive, &kinds[REDLOCK_WARNING_MAX_HOLD], "the warning");
+	ck_assert_str_eq(subject, "two?lines");
+	rig_release(lock);
+	redlock_lock_free(lock);
+}
+
+RIG_TEST(nothing_is_read_behind_an_older_programs_copy_of_the_settings, rig_listening)
+{
+	const size_t old_size = offsetof(struct redlock_options, on_warning);
+	struct redlock_settings *settings;
+
+	ck_assert_int_eq(setenv("REDLOCK_CONFIG", "/dev/null", 1), 0);
+	ck_assert_int_eq(setenv("REDLOCK_NODES", rig.urls[0], 1), 0);
+	ck_assert_int_eq(redlock_settings_read_sized(&settings, old_size, NULL), 0);
+	memcpy(&rig.options, settings->options, old_size);
+	rig.options.trace = hear;
+	rig.options.tls_ca_file = "ca.pem";
+	close_sync(&rig.loop, rig_client());
+	ck_assert_uint_eq(times("not encrypted"), 1);
+	ck_assert_uint_eq(kinds[REDLOCK_WARNING_TLS_UNUSED], 0);
+	redlock_settings_free(settings);
 }
 
 /* ---- Completions ----------------------------------------------------------------------------- */

@@ -143,10 +143,10 @@ void sim_move_look(struct sim_client *client)
 
 /* ---- The administrator's check --------------------------------------------------------------- */
 
-/* Write the line that a client with these servers leaves on them, and read it into @used. */
-static void use(struct rlk_used *used, char *line, const struct rlk_lists *servers)
+/* Write the profile of a client with these servers, and parse it into @profile. */
+static void use(struct rlk_profile *profile, char *line, const struct rlk_lists *servers)
 {
-	char *end = rlk_used_begin(line, sim->config.max_ttl_ms, "%s");
+	char *end = rlk_profile_begin(line, sim->config.max_ttl_ms, "%s");
 	unsigned list, i;
 
 	for (list = 0; list < RLK_LISTS_MAX; list++) {
@@ -154,24 +154,25 @@ static void use(struct rlk_used *used, char *line, const struct rlk_lists *serve
 
 		for (i = 0; i < SIM_NODES_MAX; i++) {
 			if ((servers->nodes[list] >> i & 1) != 0) {
-				end = rlk_used_add(end, before, (char[]){(char)('a' + i), '\0'},
-						   "");
+				end = rlk_profile_add(end, before, (char[]){(char)('a' + i), '\0'},
+						      "");
 				before = ',';
 			}
 		}
 	}
-	sim_fail_if(!rlk_used_read(used, line, strlen(line)), "cannot read the line '%s'", line);
+	sim_fail_if(!rlk_profile_read(profile, line, strlen(line)), "cannot read the line '%s'",
+		    line);
 }
 
 static bool objects(const struct rlk_lists *ours, const struct rlk_lists *theirs, bool checks)
 {
-	char our_line[RLK_USED_MAX], their_line[RLK_USED_MAX], words[512];
+	char our_line[RLK_PROFILE_MAX], their_line[RLK_PROFILE_MAX];
 	struct rlk_other other = {.who = "a client"};
-	struct rlk_used used;
+	struct rlk_profile profile;
 
-	use(&used, our_line, ours);
-	use(&other.used, their_line, theirs);
-	return rlk_objection(&used, &other, checks, words, sizeof words);
+	use(&profile, our_line, ours);
+	use(&other.profile, their_line, theirs);
+	return rlk_mismatch(&profile, &other, checks) != 0;
 }
 
 bool sim_status_names(const struct rlk_lists *ours, const struct rlk_lists *theirs)

@@ -32,6 +32,7 @@ MAY_GROW = {
     "redlock_completion",
     "redlock_settings",
     "redlock_report",
+    "redlock_warning",
     "redlock_inspection",
     "redlock_clients",
     "redlock_client_info",

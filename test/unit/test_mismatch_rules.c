@@ -11,44 +11,50 @@
 static struct rlk_other other;
 static char words[2048];
 
-static struct rlk_used used_of(const char *line)
+static struct rlk_profile profile_of(const char *line)
 {
-	struct rlk_used used;
+	struct rlk_profile profile;
 
-	ck_assert_msg(rlk_used_read(&used, line, strlen(line)), "%s", line);
-	return used;
+	ck_assert_msg(rlk_profile_read(&profile, line, strlen(line)), "%s", line);
+	return profile;
 }
 
 /* Ours, and then a client that has left its line on none of our nodes but by name. */
-static enum rlk_match meet(const char *ours, const char *theirs)
+static unsigned meet(const char *ours, const char *theirs)
 {
-	struct rlk_used used = used_of(ours);
+	struct rlk_profile profile = profile_of(ours);
 
-	other.used = used_of(theirs);
+	other.profile = profile_of(theirs);
 	rlk_other_name(other.who, (struct rlk_word){NAME, strlen(NAME)});
-	return rlk_mismatch(&used, &other, words, sizeof words);
+	unsigned found = rlk_mismatch(&profile, &other, false);
+
+	words[0] = '\0';
+	if (found != 0) {
+		rlk_mismatch_describe(&profile, &other, found & -found, words); /* The first one. */
+	}
+	return found;
 }
 
 static const struct {
 	const char *ours, *theirs;
-	enum rlk_match match;
+	unsigned match;
 } lists[] = {
-	{"a,b,c", "a,b,c", RLK_MATCHES},
-	{"a,b,c", "c,a,b", RLK_MATCHES},
-	{"a,b,c", "a,b,c,d", RLK_MATCHES},
-	{"a,b,c", "a,b,c,d,e", RLK_MISMATCHES},
-	{"a,b,c", "a,b,d", RLK_MISMATCHES},
-	{"a,b,c,d,e", "a,b,c,d,f", RLK_MISMATCHES},
-	{"a,b,c,d", "a,b,c,e", RLK_MATCHES},
-	{"a", "a,b", RLK_MATCHES},
-	{"a", "a,b,c", RLK_MISMATCHES},
+	{"a,b,c", "a,b,c", 0},
+	{"a,b,c", "c,a,b", 0},
+	{"a,b,c", "a,b,c,d", 0},
+	{"a,b,c", "a,b,c,d,e", RLK_DIFFERENT_NODES},
+	{"a,b,c", "a,b,d", RLK_DIFFERENT_NODES},
+	{"a,b,c,d,e", "a,b,c,d,f", RLK_DIFFERENT_NODES},
+	{"a,b,c,d", "a,b,c,e", 0},
+	{"a", "a,b", 0},
+	{"a", "a,b,c", RLK_DIFFERENT_NODES},
 	/* From one list to another, step by step. */
-	{"a,b,c", "a,b,c|d,e,f", RLK_MATCHES},
-	{"a,b,c|d,e,f", "d,e,f", RLK_MATCHES},
-	{"a,b,c", "d,e,f", RLK_MISMATCHES},
-	{"a,b,c|a,d,e", "a,d,e", RLK_MATCHES},
-	{"a,b,c|a,d,e", "a,d,f", RLK_MISMATCHES},
-	{"a,b,c|d,e,f", "d,e,f|g,h,i", RLK_MATCHES},
+	{"a,b,c", "a,b,c|d,e,f", 0},
+	{"a,b,c|d,e,f", "d,e,f", 0},
+	{"a,b,c", "d,e,f", RLK_DIFFERENT_NODES},
+	{"a,b,c|a,d,e", "a,d,e", 0},
+	{"a,b,c|a,d,e", "a,d,f", RLK_DIFFERENT_NODES},
+	{"a,b,c|d,e,f", "d,e,f|g,h,i", 0},
 };
 
 TEST(lists_fit_if_majorities_of_one_of_each_client_always_meet)
@@ -62,7 +68,7 @@ TEST(lists_fit_if_majorities_of_one_of_each_client_always_meet)
 			      words);
 		ck_assert_msg(meet(theirs, ours) == lists[i].match, "%s and %s: %s", theirs, ours,
 			      words);
-		ck_assert_int_eq(words[0] == '\0', lists[i].match != RLK_MISMATCHES);
+		ck_assert_int_eq(words[0] == '\0', lists[i].match != RLK_DIFFERENT_NODES);
 	}
 }
 
@@ -96,30 +102,19 @@ static const struct {
 TEST(a_mismatch_is_told_with_the_client_the_difference_and_the_next_step)
 {
 	for (size_t i = 0; i < COUNT(differences); i++) {
-		ck_assert_int_eq(meet(differences[i].ours, differences[i].theirs), RLK_MISMATCHES);
+		ck_assert_uint_ne(meet(differences[i].ours, differences[i].theirs), 0);
 		ck_assert_str_eq(words, differences[i].words);
 	}
 }
 
-TEST(each_difference_has_a_line_that_is_whole_or_left_out)
+TEST(each_difference_has_a_bit)
 {
-	struct rlk_used ours = used_of("60000 %25s a,b,c");
-	size_t first, size;
+	const char *ours = "60000 %25s a,b,c";
 
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "1000 x%25s a,d,e"), RLK_MISMATCHES);
-	first = strcspn(words, "\n");
-	ck_assert_ptr_nonnull(strchr(words + first + 1, '\n'));
-	for (size = 1; size <= sizeof words; size++) {
-		char cut[sizeof words];
-		size_t len;
-
-		rlk_mismatch(&ours, &other, cut, size);
-		len = strlen(cut);
-		ck_assert_uint_lt(len, size);
-		ck_assert(len == 0 || cut[len - 1] != '\n');
-		ck_assert(len == 0 || strstr(words, cut) != NULL);
-		ck_assert(len == 0 || len >= 100);
-	}
+	ck_assert_uint_eq(meet(ours, "60000 x%25s a,b,c"), RLK_DIFFERENT_KEY_FORMAT);
+	ck_assert_uint_eq(meet(ours, "1000 %25s a,b,c"), RLK_DIFFERENT_MAX_TTL);
+	ck_assert_uint_eq(meet(ours, "1000 x%25s a,d,e"),
+			  RLK_DIFFERENT_NODES | RLK_DIFFERENT_KEY_FORMAT | RLK_DIFFERENT_MAX_TTL);
 }
 
 TEST(a_server_is_the_same_under_another_name_if_their_line_is_there)
@@ -128,80 +123,85 @@ TEST(a_server_is_the_same_under_another_name_if_their_line_is_there)
 	other.number[0] = 3;
 	other.number[1] = 1;
 	other.number[2] = 2;
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), RLK_MATCHES);
+	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), 0);
 	/* And another one under the same name. */
 	other.number[0] = 2;
 	other.number[1] = other.number[2] = 0;
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s a,b,c"), RLK_MISMATCHES);
+	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s a,b,c"), RLK_DIFFERENT_NODES);
 }
 
 TEST(nothing_is_said_while_one_of_our_nodes_may_be_theirs_under_another_name)
 {
 	other.number[0] = 1;
-	other.open = 6;
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), RLK_MAY_MATCH);
-	other.open = 0;
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), RLK_MISMATCHES);
+	other.uncertain = 6;
+	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), 0);
+	other.uncertain = 0;
+	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z"), RLK_DIFFERENT_NODES);
 	/* Whatever they turn out to be, these majorities need not meet. */
-	other.open = 6;
-	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z,v,w"), RLK_MISMATCHES);
+	other.uncertain = 6;
+	ck_assert_int_eq(meet("60000 %25s a,b,c", "60000 %25s x,y,z,v,w"), RLK_DIFFERENT_NODES);
 }
 
 TEST(the_check_of_a_change_compares_servers_and_not_their_names_or_order)
 {
-	struct rlk_used ours = used_of("60000 %25s a,b,c|d,e,f");
+	struct rlk_profile ours = profile_of("60000 %25s a,b,c|d,e,f");
 
 	memset(&other, 0, sizeof other);
-	other.used = used_of("60000 %25s f,e,d|c,b,x");
-	ck_assert(rlk_objection(&ours, &other, true, words, sizeof words));
+	other.profile = profile_of("60000 %25s f,e,d|c,b,x");
+	ck_assert_uint_eq(rlk_mismatch(&ours, &other, true), RLK_DIFFERENT_STEP);
+	rlk_mismatch_describe(&ours, &other, RLK_DIFFERENT_STEP, words);
 	ck_assert_ptr_nonnull(strstr(words, "lacks the old list"));
 	other.number[0] = 6; /* Their x is our a. */
-	ck_assert(!rlk_objection(&ours, &other, true, words, sizeof words));
+	ck_assert_uint_eq(rlk_mismatch(&ours, &other, true), 0);
 	/* No doubt about names hides a missing list. */
 	memset(&other, 0, sizeof other);
-	other.used = used_of("60000 %25s x,y,z");
-	other.open = ~UINT32_C(0);
-	ck_assert(rlk_objection(&ours, &other, true, words, sizeof words));
-	ck_assert(!rlk_objection(&ours, &other, false, words, sizeof words));
+	other.profile = profile_of("60000 %25s x,y,z");
+	other.uncertain = ~UINT32_C(0);
+	ck_assert_uint_eq(rlk_mismatch(&ours, &other, true), RLK_DIFFERENT_STEP);
+	ck_assert_uint_eq(rlk_mismatch(&ours, &other, false), 0);
 }
 
 TEST(a_line_is_read_as_it_was_written)
 {
-	char line[RLK_USED_MAX], *end = rlk_used_begin(line, 60000, "my lock\n%s");
-	struct rlk_used used;
+	char line[RLK_PROFILE_MAX], *end = rlk_profile_begin(line, 60000, "my lock\n%s");
+	struct rlk_profile profile;
 
-	end = rlk_used_add(end, ' ', "127.0.0.1:6379", "web1");
-	end = rlk_used_add(end, ',', "/run/redis, one|two.sock", "web1");
-	end = rlk_used_add(end, '|', "[fe80::1]:6379", "web1");
-	rlk_used_add(end, ',', "127.0.0.1:6379", "web1");
+	end = rlk_profile_add(end, ' ', "127.0.0.1:6379", "web1");
+	end = rlk_profile_add(end, ',', "/run/redis, one|two.sock", "web1");
+	end = rlk_profile_add(end, '|', "[fe80::1]:6379", "web1");
+	rlk_profile_add(end, ',', "127.0.0.1:6379", "web1");
 	ck_assert_str_eq(line, "60000 my%20lock%0A%25s localhost:6379@web1,"
 			       "/run/redis%2C%20one%7Ctwo.sock@web1|[fe80::1]:6379,"
 			       "localhost:6379@web1");
-	used = used_of(line);
-	ck_assert_uint_eq(used.max_ttl_ms, 60000);
-	ck_assert_uint_eq(used.node_count, 3);
-	ck_assert_uint_eq(used.nodes[0].listed, 3);
-	ck_assert_uint_eq(used.nodes[1].listed, 1);
-	ck_assert_uint_eq(used.nodes[2].listed, 2);
+	profile = profile_of(line);
+	ck_assert_uint_eq(profile.max_ttl_ms, 60000);
+	ck_assert_uint_eq(profile.node_count, 3);
+	ck_assert_uint_eq(profile.nodes[0].listed, 3);
+	ck_assert_uint_eq(profile.nodes[1].listed, 1);
+	ck_assert_uint_eq(profile.nodes[2].listed, 2);
 }
 
 TEST(the_longest_settings_fit_into_a_line)
 {
-	char line[RLK_USED_MAX], format[1025], address[300], *end;
-	struct rlk_used used;
+	char line[RLK_PROFILE_MAX], format[1025], address[300], *end;
+	struct rlk_profile profile;
 
 	memset(format, '\n', sizeof format - 1);
 	format[sizeof format - 1] = '\0';
-	end = rlk_used_begin(line, UINT32_MAX, format);
+	end = rlk_profile_begin(line, UINT32_MAX, format);
 	for (unsigned i = 0; i < 2 * RLK_NODES_MAX; i++) {
 		memset(address, 'x', sizeof address - 1);
 		(void)snprintf(address + 260, sizeof address - 260, "%u", i % RLK_NODES_MAX);
-		end = rlk_used_add(end, i == RLK_NODES_MAX ? '|' : i == 0 ? ' ' : ',', address, "");
+		end = rlk_profile_add(end,
+				      i == RLK_NODES_MAX ? '|'
+				      : i == 0		 ? ' '
+							 : ',',
+				      address, "");
 	}
 	ck_assert_int_lt(end - line, (int)sizeof line);
-	used = used_of(line);
-	ck_assert_uint_eq(used.node_count, RLK_NODES_MAX);
-	ck_assert_uint_eq(used.nodes[31].listed, 3);
+	profile = profile_of(line);
+	ck_assert_uint_eq(profile.node_count, RLK_NODES_MAX);
+	ck_assert_uint_eq(profile.nodes[31].listed, 3);
 }
 
 static const char *const wrong[] = {
@@ -224,10 +224,11 @@ static const char *const wrong[] = {
 
 TEST(what_is_no_such_line_is_left_alone)
 {
-	struct rlk_used used;
+	struct rlk_profile profile;
 
 	for (size_t i = 0; i < COUNT(wrong); i++) {
-		ck_assert_msg(!rlk_used_read(&used, wrong[i], strlen(wrong[i])), "%s", wrong[i]);
+		ck_assert_msg(!rlk_profile_read(&profile, wrong[i], strlen(wrong[i])), "%s",
+			      wrong[i]);
 	}
 }
 
