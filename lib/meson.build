@@ -14,7 +14,7 @@ redlock_text_sources = files(
 )
 # What every platform has, WebAssembly included.
 redlock_sources = redlock_text_sources + files(
-  'lock/lock.c', 'lock/semaphore.c',
+  'lock/handle.c', 'lock/lock.c', 'lock/permit.c', 'lock/semaphore.c',
   'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
   'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
   'client/error_from_text.c', 'client/explain.c', 'client/health.c', 'client/identity.c',

@@ -258,6 +258,9 @@ REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlo
  * they do for a lock, except that redlock_mutex_leave() cannot pass a permit to another process.
  * The callbacks receive the mutex's underlying semaphore.
  *
+ * redlock_mutex_new() with the permits option creates the same kind of mutex. Its callbacks receive
+ * a lock, and it also supports per_thread.
+ *
  * The arguments and return values are the same as for redlock_semaphore_new(), with these
  * additional errors:
  *
@@ -343,6 +346,9 @@ REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock
 /**
  * Releases the lock, and waits until a quorum of nodes has replied. Afterwards the mutex is not
  * held, even if the call fails, unless the error is REDLOCK_EINVAL or REDLOCK_EBUSY.
+ *
+ * If the lease has expired or been lost, @error explains why, in the same words as
+ * redlock_report_text() does in on_lost. This also applies to redlock_mutex_extend().
  *
  * Returns 0 on success, or one of these errors:
  *

@@ -525,6 +525,9 @@ struct redlock_report {
 	 * maxmemory-policy that can evict locks. An eviction could let a second client acquire a
 	 * lock that is already held. */
 	uint32_t evicting_nodes;
+	/* For a permit, the number of the slot that the report describes, counting from 0. After a
+	 * successful acquire, this is the slot that is held. In all other reports it is -1. */
+	int64_t slot;
 };
 
 /**
@@ -1671,6 +1674,13 @@ struct redlock_lock_options {
 	 * another owner. Use 1 to fail immediately. Default: 0, which means that only the overall
 	 * wait time applies. */
 	uint64_t quorum_wait_ms;
+	/* Makes the lock one permit of a semaphore that allows this many holders at a time, at most
+	 * 64; see redlock_lock_new(). It cannot be combined with @token, @shared, unless_held or
+	 * several resources. Default: 0, which creates an ordinary lock. */
+	uint32_t permits;
+	/* Reserved for the library; do not change it. It occupies what would otherwise be padding,
+	 * so that any new option increases the size of the structure. */
+	uint32_t reserved;
 };
 
 /** Initializes the options of a lock to their defaults. */
@@ -1710,6 +1720,14 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * upgraded to a writer, and a program that requests the write lock while it holds the read lock
  * ends up waiting for itself.
  *
+ * The @permits option makes the lock a permit of the semaphore @resource, whose name must be at
+ * least 3 bytes shorter than 64 KiB. redlock_acquire() then acquires any free slot, in the way that
+ * redlock_semaphore(3) describes, and stores its number in the report. The other functions apply to
+ * the lease of that slot, with two exceptions: redlock_lock_resource() returns the name of the
+ * semaphore, and redlock_leave() is not supported. Fencing tokens of different slots cannot be
+ * compared. A semaphore does not exclude an ordinary lock of the same name, even if it has only one
+ * permit.
+ *
  * On success, the function returns 0 and stores the lock in *@lock. On failure, it stores an
  * explanation in @options->error, if that is set, and returns one of the following errors:
  *
@@ -1717,8 +1735,9 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  *                         ":line:on" or ":readers", which are reserved for the helper keys of other
  *                         locks. This error is also returned if the token is too long or equals
  *                         REDLOCK_OWNER_READERS, if the TTL exceeds the client's max_ttl_ms or is
- *                         too short to leave any validity, if both @shared and @fence are set, or
- *                         if per_thread is set.
+ *                         too short to leave any validity, if both @shared and @fence are set, if
+ *                         @permits is too large or conflicts with another option, or if per_thread
+ *                         is set.
  *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock is a reader or has a
  *                         caller-supplied token.
  *   REDLOCK_ECLOSED       The client is closing.
@@ -1758,7 +1777,7 @@ struct redlock_resource {
  *
  *   REDLOCK_EINVAL        A resource or option is invalid for one of the reasons given for
  *                         redlock_lock_new(), @count is out of range, a resource is listed twice,
- *                         or @fence or @shared is set for more than one resource.
+ *                         or @fence, @shared or @permits is set for more than one resource.
  *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock has more than one
  *                         resource, has a caller-supplied token, or is a reader.
  *   REDLOCK_ECLOSED       The client is closing.
@@ -1965,8 +1984,8 @@ REDLOCK_API int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, v
  *   REDLOCK_EEXPIRED      No lease is held. Either it was released, or on_lost has reported its
  *                         loss or is about to.
  *   REDLOCK_EBUSY         The lock is being acquired or released.
- *   REDLOCK_EUNSUPPORTED  The lock is a reader. Its lease cannot be taken over, because readers
- *                         cannot have a caller-supplied token.
+ *   REDLOCK_EUNSUPPORTED  The lock is a reader or a permit. Its lease cannot be taken over, because
+ *                         neither can have a caller-supplied token.
  *   REDLOCK_ECLOSED       The client is closing, and will release the lock.
  */
 REDLOCK_API int redlock_leave(struct redlock_lock *lock);

@@ -6,6 +6,9 @@
  * explains what a lease is, when callbacks are called, and how a program learns that it has lost a
  * lease. All of that also applies to permits.
  *
+ * A lock with the permits option of redlock_lock_new() is the same as a semaphore handle, but works
+ * with the lock functions. Use that option in code that handles both locks and permits.
+ *
  *   Permits  All clients of a semaphore must specify the same number of permits. If they do not,
  *            the largest number becomes the limit, and clients with a smaller number use only the
  *            first slots.

@@ -253,7 +253,7 @@ void rlk_blocking_keep(struct redlock_blocking *client)
 	pthread_mutex_unlock(&client->guard);
 }
 
-void rlk_blocking_leave(struct redlock_blocking *client)
+void rlk_blocking_announce_drop(struct redlock_blocking *client)
 {
 	pthread_mutex_lock(&client->guard);
 	client->leaving++;
@@ -281,7 +281,7 @@ void rlk_blocking_drop(struct redlock_blocking *client)
 	drop(client, false);
 }
 
-void rlk_blocking_drop_left(struct redlock_blocking *client)
+void rlk_blocking_drop_announced(struct redlock_blocking *client)
 {
 	drop(client, true);
 }

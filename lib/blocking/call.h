@@ -96,9 +96,9 @@ void rlk_blocking_keep(struct redlock_blocking *client);
 void rlk_blocking_drop(struct redlock_blocking *client);
 /* Announce that a reference is about to be dropped, so that it no longer prevents
  * redlock_blocking_close_unused(). */
-void rlk_blocking_leave(struct redlock_blocking *client);
-/* Drop a reference that was announced with rlk_blocking_leave(). */
-void rlk_blocking_drop_left(struct redlock_blocking *client);
+void rlk_blocking_announce_drop(struct redlock_blocking *client);
+/* Drop a reference that was announced with rlk_blocking_announce_drop(). */
+void rlk_blocking_drop_announced(struct redlock_blocking *client);
 /* Run @act under the client's guard, after the client's thread has ended. */
 void rlk_blocking_alone(struct redlock_blocking *client, void (*act)(void *), void *data);
 

@@ -199,7 +199,7 @@ int redlock_blocking_open(struct redlock_blocking **out, const char *const *urls
 
 static void begin_close(struct rlk_call *call)
 {
-	rlk_mutexes_leave_unreported(call->client->client);
+	rlk_mutexes_revoke_adoptions(call->client->client);
 	redlock_client_close(call->client->client, on_gone, call->client);
 }
 

@@ -193,9 +193,10 @@ void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *cal
 	if (client->warnings != NULL) {
 		rlk_completion_pass_warnings(entry, client);
 	}
-	rlk_blocking_leave(client); /* The program may close it as soon as it has the answer. */
+	/* The program may close it as soon as it has the answer. */
+	rlk_blocking_announce_drop(client);
 	rlk_completion_done(entry, status);
-	rlk_blocking_drop_left(client);
+	rlk_blocking_drop_announced(client);
 }
 
 /* ---- Warnings -------------------------------------------------------------------------------- */

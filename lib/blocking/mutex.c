@@ -10,7 +10,7 @@
 #include "../client/explain.h"
 #include "../client/report.h"
 #include "../client/set_nodes.h"
-#include "../lock/lock.h"
+#include "../lock/handle.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "call.h"
@@ -29,7 +29,7 @@ static struct rlk_operation *operation_of(struct rlk_call *call)
 static void note_tokens(struct redlock_mutex *mutex, uint64_t fence)
 {
 	size_t len = 0;
-	const char *token = rlk_undisclosed_token(rlk_mutex_core(mutex), &len);
+	const char *token = rlk_undisclosed_token(mutex->lock, &len);
 
 	atomic_store(&mutex->fence, fence);
 	/* An extension changes neither the token nor the fact that it was read. */
@@ -78,7 +78,7 @@ static void set_error(const struct rlk_operation *operation, int status,
 
 static void finish(struct rlk_operation *operation, int status, const struct redlock_report *report)
 {
-	struct rlk_call *postponed = rlk_mutex_take_postponed(operation->mutex);
+	struct rlk_call *postponed = rlk_mutex_pop_postponed(operation->mutex);
 
 	if (status == 0) {
 		note_tokens(operation->mutex, report->fence);
@@ -95,13 +95,6 @@ static void on_over(struct redlock_lock *lock, int status, const struct redlock_
 	finish(operation, status, report);
 }
 
-static void on_permit_over(struct redlock_semaphore *semaphore, int status,
-			   const struct redlock_report *report, void *operation)
-{
-	(void)semaphore;
-	finish(operation, status, report);
-}
-
 static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
@@ -115,28 +108,54 @@ static void on_extended(struct redlock_lock *lock, int status, const struct redl
 	on_over(lock, status, report, operation);
 }
 
+/* Write the error of an operation that has no report. If its cause is the loss of the lease, use
+ * the explanation from on_lost. */
+static void set_error_or_loss(const struct rlk_operation *operation, int status)
+{
+	const struct redlock_mutex *mutex = operation->mutex;
+
+	if (status == mutex->loss && mutex->loss_text != NULL) {
+		rlk_error(operation->error, status, "%s", mutex->loss_text);
+	} else {
+		set_error(operation, status, NULL);
+	}
+}
+
 /* The lock says only that it has no lease. The mutex knows why not. */
 static int with_reason(const struct redlock_mutex *mutex, int status)
 {
-	return status == REDLOCK_EEXPIRED && mutex->taken ? REDLOCK_ELOST : status;
+	return status == REDLOCK_EEXPIRED && mutex->loss == REDLOCK_ELOST ? REDLOCK_ELOST : status;
 }
 
-/* The result of a release or leave. A loss that was reported this way is not reported again. */
-static int given_up(struct redlock_mutex *mutex, int status)
+/* If this very operation found that the lease has expired, wait for on_lost to explain why. */
+static void run_expired(struct rlk_call *call)
 {
-	status = with_reason(mutex, status);
-	if (status == 0 || status == REDLOCK_ELOST) {
-		rlk_mutex_forget_lease(mutex);
+	struct rlk_operation *operation = operation_of(call);
+
+	if (operation->mutex->state == RLK_MUTEX_FREED) {
+		rlk_call_done(call, REDLOCK_EEXPIRED);
+	} else if (!rlk_mutex_postpone(operation)) {
+		set_error_or_loss(operation, REDLOCK_EEXPIRED);
+		rlk_call_done(call, REDLOCK_EEXPIRED);
 	}
-	return status;
 }
 
-static void fail_if_refused(struct rlk_operation *operation, int status)
+/* Complete an operation that the lock has refused to start. If it @gives_up the lease, it is the
+ * last one to report REDLOCK_ELOST. */
+static void fail(struct rlk_operation *operation, int status, bool gives_up)
 {
-	if (status != 0) {
-		set_error(operation, status, NULL);
-		rlk_call_done(&operation->call, status);
+	status = with_reason(operation->mutex, status);
+	if (status == REDLOCK_EEXPIRED) {
+		operation->cancellable = false;
+		operation->call.run = run_expired;
+		run_expired(&operation->call);
+		return;
 	}
+	set_error_or_loss(operation, status);
+	if (status == REDLOCK_ELOST && gives_up) {
+		rlk_mutex_forget_lease(operation->mutex);
+	}
+	rlk_call_done(&operation->call, status);
 }
 
 static void run_acquire(struct rlk_call *call)
@@ -149,16 +168,14 @@ static void run_acquire(struct rlk_call *call)
 	if (rlk_mutex_postpone(operation)) {
 		return;
 	}
-	status = mutex->lock != NULL
-			 ? redlock_acquire(mutex->lock, operation->wait_ms, on_over, operation)
-			 : redlock_semaphore_acquire(mutex->semaphore, operation->wait_ms,
-						     on_permit_over, operation);
+	status = redlock_acquire(mutex->lock, operation->wait_ms, on_over, operation);
 	if (status == 0) {
 		rlk_mutex_forget_lease(mutex);
 		atomic_store(&mutex->fence, 0); /* It was another lease's. */
 		atomic_store(&mutex->token_state, RLK_TOKEN_SEALED);
+	} else {
+		fail(operation, status, false);
 	}
-	fail_if_refused(operation, status);
 }
 
 static void run_extend(struct rlk_call *call)
@@ -171,22 +188,24 @@ static void run_extend(struct rlk_call *call)
 	if (rlk_mutex_postpone(operation)) {
 		return;
 	}
-	operation->adopts = !rlk_mutex_is_valid(mutex);
-	status = mutex->lock != NULL
-			 ? redlock_extend(mutex->lock, on_extended, operation)
-			 : redlock_semaphore_extend(mutex->semaphore, on_permit_over, operation);
+	operation->adopts = !redlock_lock_held(mutex->lock);
+	status = redlock_extend(mutex->lock, on_extended, operation);
 	if (status == 0 && operation->adopts) {
 		rlk_mutex_forget_lease(mutex);
 	}
 	if (status == 0) {
-		rlk_adoption_note(operation);
+		rlk_adoption_track(operation);
+	} else {
+		fail(operation, status, false);
 	}
-	fail_if_refused(operation, with_reason(mutex, status));
 }
 
-static void released(struct rlk_operation *operation, int status,
-		     const struct redlock_report *report)
+static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
 {
+	struct rlk_operation *operation = data;
+
+	(void)lock;
 	/* A destructor that releases the mutex cannot report an error, so the trace has it. */
 	if (status != 0) {
 		rlk_trace(&rlk_blocking_client(operation->call.client)->cluster,
@@ -194,20 +213,6 @@ static void released(struct rlk_operation *operation, int status,
 	}
 	operation->mutex->releasing = false;
 	finish(operation, status, report);
-}
-
-static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
-			void *operation)
-{
-	(void)lock;
-	released(operation, status, report);
-}
-
-static void on_permit_released(struct redlock_semaphore *semaphore, int status,
-			       const struct redlock_report *report, void *operation)
-{
-	(void)semaphore;
-	released(operation, status, report);
 }
 
 static void run_release(struct rlk_call *call)
@@ -220,36 +225,41 @@ static void run_release(struct rlk_call *call)
 		return;
 	}
 	token_state = seal_token(mutex);
-	status = mutex->lock != NULL ? redlock_release(mutex->lock, on_released, operation)
-				     : redlock_semaphore_release(mutex->semaphore,
-								 on_permit_released, operation);
-	if (status != 0) {
+	status = redlock_release(mutex->lock, on_released, operation);
+	if (status == 0) {
+		mutex->releasing = true;
+		rlk_mutex_forget_lease(mutex);
+	} else {
 		atomic_store(&mutex->token_state, token_state);
+		fail(operation, status, true);
 	}
-	mutex->releasing = status == 0;
-	fail_if_refused(operation, given_up(mutex, status));
 }
 
 static void run_leave(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
 	struct redlock_mutex *mutex = operation->mutex;
+	int status;
 
-	if (mutex->lock == NULL) {
-		rlk_call_done(call, REDLOCK_EUNSUPPORTED);
-	} else if (!rlk_mutex_postpone(operation)) {
-		rlk_call_done(call, given_up(mutex, redlock_leave(mutex->lock)));
+	if (rlk_mutex_postpone(operation)) {
+		return;
+	}
+	status = redlock_leave(mutex->lock);
+	if (status == 0) {
+		rlk_mutex_forget_lease(mutex);
+		rlk_call_done(call, 0);
+	} else {
+		fail(operation, status, true);
 	}
 }
 
 /* On the client's thread, which may be inside a callback. */
 static int cancel_now(struct redlock_mutex *mutex)
 {
-	int status = mutex->lock != NULL ? redlock_cancel(mutex->lock)
-					 : redlock_semaphore_cancel(mutex->semaphore);
+	int status = redlock_cancel(mutex->lock);
 	bool postponed = rlk_mutex_cancel_postponed(mutex);
 
-	return rlk_mutex_leave_unreported(mutex) || postponed ? 0 : status;
+	return rlk_mutex_revoke_adoption(mutex) || postponed ? 0 : status;
 }
 
 static void run_cancel(struct rlk_call *call)
@@ -257,16 +267,12 @@ static void run_cancel(struct rlk_call *call)
 	rlk_call_done(call, cancel_now(operation_of(call)->mutex));
 }
 
-/* Report why the lock waits. A semaphore waits for all slots, and reports the state of the one
- * that was asked first. */
+/* Report why the lock waits. */
 static void run_why(struct rlk_call *call)
 {
 	struct rlk_operation *operation = operation_of(call);
-	struct redlock_semaphore *semaphore = operation->mutex->semaphore;
-	struct redlock_lock *lock =
-		semaphore == NULL ? operation->mutex->lock : rlk_first_slot_lock(semaphore);
 	struct redlock_report report;
-	int status = rlk_wait_why(lock, &report);
+	int status = rlk_lock_why(operation->mutex->lock, &report);
 
 	set_error(operation, status, status == REDLOCK_EINVAL ? NULL : &report);
 	if (status == REDLOCK_ENOQUORUM) { /* The warning about it would wait for a completion. */
@@ -308,13 +314,13 @@ int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms, struct red
 	if (mutex == NULL) {
 		return refuse_null(error);
 	}
-	status = rlk_thread_enter(&own, mutex, error);
+	status = rlk_thread_claim(&own, mutex, error);
 	if (status != 0) {
 		return status;
 	}
 	status = carry_out(own, &operation, run_acquire);
 	if (status != 0 && status != REDLOCK_EBUSY) { /* Busy: this thread may hold it. */
-		rlk_thread_leave(own);
+		rlk_thread_unclaim(own);
 	}
 	return status;
 }
@@ -335,7 +341,7 @@ static int carry_out_own(struct redlock_mutex *mutex, struct redlock_error *erro
 	}
 	status = carry_out(own, &operation, run);
 	if (run != run_extend && status != REDLOCK_EBUSY) {
-		rlk_thread_leave(own);
+		rlk_thread_unclaim(own);
 	}
 	return status;
 }
@@ -418,9 +424,9 @@ static void on_watch_over(struct rlk_watch *watch, int status)
 	struct started *started = RLK_CONTAINER_OF(watch, struct started, watch);
 	const struct redlock_mutex *mutex = started->operation.mutex;
 
-	if (status != 0 && !mutex->ended) {
-		explain(mutex, NULL, started->operation.error, status, NULL);
-	} else if (!mutex->ended && is_at_max_hold(mutex)) {
+	if (status != 0 && mutex->state != RLK_MUTEX_FREED) {
+		set_error_or_loss(&started->operation, status);
+	} else if (mutex->state != RLK_MUTEX_FREED && is_at_max_hold(mutex)) {
 		rlk_error(started->operation.error, 0, RLK_MAX_HOLD_WARNING);
 	}
 	rlk_call_done(&started->operation.call, status);
@@ -431,7 +437,7 @@ static void run_started(struct rlk_call *call)
 	struct started *started = started_of(call);
 
 	/* The program may free the mutex in a callback, before this has begun. */
-	if (started->operation.mutex->ended) {
+	if (started->operation.mutex->state == RLK_MUTEX_FREED) {
 		rlk_call_done(call, REDLOCK_ECANCELED);
 		return;
 	}
@@ -448,7 +454,7 @@ static void run_started(struct rlk_call *call)
 	case REDLOCK_UNTIL_AT_RISK:
 	case REDLOCK_UNTIL_LOST:
 		started->watch.until_at_risk = started->what == REDLOCK_UNTIL_AT_RISK;
-		started->watch.over = on_watch_over;
+		started->watch.done = on_watch_over;
 		rlk_mutex_watch(started->operation.mutex, &started->watch);
 		break;
 	}
@@ -456,7 +462,7 @@ static void run_started(struct rlk_call *call)
 
 static void keep_mutex(struct started *started)
 {
-	atomic_fetch_add(&started->operation.mutex->users, 1);
+	atomic_fetch_add(&started->operation.mutex->refs, 1);
 	atomic_fetch_add(&started->operation.mutex->releases, started->what == REDLOCK_UNLOCK);
 }
 
@@ -467,10 +473,10 @@ static void drop_mutex(struct started *started)
 }
 
 /* The mutex may have been freed by now: only its memory is left then. */
-static void on_adoption_end(struct rlk_completion *entry, bool taken)
+static void on_adoption_end(struct rlk_completion *entry, bool collected)
 {
 	struct started *started = (struct started *)entry;
-	int status = taken ? rlk_adoption_report(&started->operation) : 0;
+	int status = collected ? rlk_adoption_report(&started->operation) : 0;
 
 	if (status != 0) {
 		rlk_error_of_status(&entry->over.error, status);
@@ -529,7 +535,8 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 static struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
 {
 	struct redlock_mutex *own = rlk_thread_mutex(mutex);
-	bool held = own != NULL && !rlk_blocking_is_forked(own->client) && rlk_mutex_is_valid(own);
+	bool held =
+		own != NULL && !rlk_blocking_is_forked(own->client) && redlock_lock_held(own->lock);
 
 	return held ? own : NULL;
 }
@@ -543,11 +550,7 @@ uint64_t redlock_mutex_validity_ms(const struct redlock_mutex *mutex)
 {
 	const struct redlock_mutex *own = held_one(mutex);
 
-	if (own == NULL) {
-		return 0;
-	}
-	return own->lock != NULL ? redlock_lock_validity_ms(own->lock)
-				 : redlock_semaphore_validity_ms(own->semaphore);
+	return own == NULL ? 0 : redlock_lock_validity_ms(own->lock);
 }
 
 uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex)
@@ -579,7 +582,7 @@ int redlock_mutex_slot(const struct redlock_mutex *mutex)
 {
 	const struct redlock_mutex *own = held_one(mutex);
 
-	return own == NULL || own->semaphore == NULL ? -1 : redlock_semaphore_slot(own->semaphore);
+	return own == NULL ? -1 : rlk_lock_slot(own->lock);
 }
 
 /* ---- The name, the data and the handle ------------------------------------------------------- */
@@ -594,18 +597,14 @@ const char *redlock_mutex_resource(const struct redlock_mutex *mutex, size_t *le
 {
 	const struct redlock_mutex *any = any_of(mutex);
 
-	return any == NULL	   ? NULL
-	       : any->lock != NULL ? redlock_lock_resource(any->lock, len)
-				   : redlock_semaphore_resource(any->semaphore, len);
+	return any == NULL ? NULL : redlock_lock_resource(any->lock, len);
 }
 
 void *redlock_mutex_data(const struct redlock_mutex *mutex)
 {
 	const struct redlock_mutex *any = any_of(mutex);
 
-	return any == NULL	   ? NULL
-	       : any->lock != NULL ? redlock_lock_data(any->lock)
-				   : redlock_semaphore_data(any->semaphore);
+	return any == NULL ? NULL : redlock_lock_data(any->lock);
 }
 
 void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data)
@@ -614,21 +613,20 @@ void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data)
 
 	for (; own != NULL; own = atomic_load(&own->next)) {
 		redlock_lock_set_data(own->lock, data);
-		redlock_semaphore_set_data(own->semaphore, data);
 	}
 }
 
-static struct redlock_mutex *whole_of(const struct redlock_mutex *mutex)
+static struct redlock_mutex *handle_of(const struct redlock_mutex *mutex)
 {
-	return mutex == NULL || mutex->gone ? NULL : mutex->whole;
+	return mutex == NULL || mutex->state != RLK_MUTEX_IN_USE ? NULL : mutex->handle;
 }
 
 struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock)
 {
-	return lock == NULL ? NULL : whole_of(lock->mutex);
+	return lock == NULL ? NULL : handle_of(lock->mutex);
 }
 
 struct redlock_mutex *redlock_semaphore_mutex(const struct redlock_semaphore *semaphore)
 {
-	return semaphore == NULL ? NULL : whole_of(semaphore->mutex);
+	return redlock_lock_mutex(rlk_semaphore_lock(semaphore));
 }

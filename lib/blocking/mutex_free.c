@@ -1,191 +1,189 @@
 /* mutex_free.c - redlock_mutex_free() and redlock_mutex_detach().
  *
- * The caller waits for the client's thread only if it must. There are three ways to end a mutex:
+ * The caller waits for the client's thread only if it must. There are three cases:
  *
- * - If the client's thread has not seen the mutex yet, the caller frees it.
- * - If the mutex has callbacks, the caller waits, because none may run after the free.
- * - Otherwise the client's thread ends it later.
+ * - If the lock has not been registered with the client yet, the caller frees the mutex itself.
+ * - If the mutex has callbacks, the caller waits, because none may run after the function returns.
+ * - Otherwise the client's thread frees the mutex in the background.
  *
- * A detached mutex stays until its lease is over: see mutex_lease_end.c. */
+ * mutex.h has the state diagram. */
 #include <stdlib.h>
 
 #include "../core/list.h"
-#include "../lock/lock.h"
+#include "../lock/handle.h"
 #include "call.h"
 #include "mutex.h"
 
-/* ---- With callbacks: none may come when the program has freed the mutex ---------------------- */
+/* ---- Waiting for the client's thread --------------------------------------------------------- */
 
-struct ending {
+struct free_request {
 	struct rlk_call call;
 	struct redlock_mutex *mutex;
-	bool detach, kept;
+	bool detached;
 };
 
-static void end_on_thread(struct rlk_call *call)
+static void run_request(struct rlk_call *call)
 {
-	struct ending *ending = RLK_CONTAINER_OF(call, struct ending, call);
+	struct free_request *request = RLK_CONTAINER_OF(call, struct free_request, call);
 
-	ending->kept = rlk_mutex_end_lease(ending->mutex, ending->detach);
+	request->detached = rlk_mutex_finish_free(request->mutex);
 	rlk_call_done(call, 0);
 }
 
-/* Returns whether the client keeps the mutex. */
-static bool end_and_wait(struct redlock_mutex *mutex, bool detach)
+/* Returns true if the mutex keeps its lease. */
+static bool free_and_wait(struct redlock_mutex *mutex)
 {
-	struct ending ending = {.mutex = mutex, .detach = detach};
+	struct free_request request = {.mutex = mutex};
 
-	switch (rlk_call(mutex->client, &ending.call, end_on_thread)) {
-	case REDLOCK_EBUSY: /* In a callback. */
-		ending.kept = rlk_mutex_end_lease(mutex, detach);
+	switch (rlk_call(mutex->client, &request.call, run_request)) {
+	case REDLOCK_EBUSY: /* This is a callback, on the client's thread. */
+		request.detached = rlk_mutex_finish_free(mutex);
 		break;
 	case REDLOCK_ECLOSED:
-		rlk_blocking_alone(mutex->client, rlk_mutex_free_lease, mutex);
+		rlk_blocking_alone(mutex->client, rlk_mutex_free_lock, mutex);
 		break;
 	default:
 		break;
 	}
-	if (!ending.kept) { /* Else its lease may be over by now, and the mutex gone. */
-		rlk_mutex_let_go(mutex);
+	if (!request.detached) { /* A detached mutex may have freed itself by now. */
+		rlk_mutex_drop_handle(mutex);
 	}
-	return ending.kept;
+	return request.detached;
 }
 
-/* ---- Without callbacks: no thread waits ------------------------------------------------------ */
+/* ---- Freeing in the background --------------------------------------------------------------- */
 
-static struct redlock_mutex *mutex_of(struct rlk_call *call)
+/* All the work is in on_free_done(), which also runs if the client is closed first. */
+static void run_free(struct rlk_call *call)
 {
-	return RLK_CONTAINER_OF(call, struct redlock_mutex, ending);
-}
-
-static void run_end(struct rlk_call *call)
-{
-	struct redlock_mutex *mutex = mutex_of(call);
-
-	rlk_mutex_end_lease(mutex, mutex->detaches);
 	rlk_call_done(call, 0);
 }
 
-static void on_end(struct rlk_call *call)
+static void on_free_done(struct rlk_call *call)
 {
-	struct redlock_mutex *mutex = mutex_of(call);
+	struct redlock_mutex *mutex = RLK_CONTAINER_OF(call, struct redlock_mutex, free_call);
+	bool announced = mutex->state == RLK_MUTEX_FREEING;
 
-	if (mutex->detached) {
-		return; /* It goes with its lease. */
+	if (call->status == 0 && rlk_mutex_finish_free(mutex)) {
+		return;
 	}
 	if (call->status == REDLOCK_ECLOSED) {
-		rlk_blocking_alone(mutex->client, rlk_mutex_free_lease, mutex);
+		rlk_blocking_alone(mutex->client, rlk_mutex_free_lock, mutex);
 	}
-	if (mutex->detaches) {
-		rlk_blocking_leave(mutex->client);
+	if (!announced) {
+		rlk_blocking_announce_drop(mutex->client);
 	}
 	rlk_mutex_drop(mutex);
 }
 
-/* A mutex that is not to be kept counts no more from now on: redlock_blocking_close_unused() may be
- * next. */
-static bool end_later(struct redlock_mutex *mutex, bool detach)
+/* Returns true if the mutex keeps its lease. It cannot keep an unreported adoption, or a lease that
+ * an earlier operation is about to release. */
+static bool free_in_background(struct redlock_mutex *mutex)
 {
-	bool held = rlk_mutex_is_valid(mutex);
-	bool kept = detach && held && atomic_load(&mutex->adoption) % 2 == 0 &&
-		    atomic_load(&mutex->releases) == 0; /* Releases come first. */
+	bool held = redlock_lock_held(mutex->lock);
+	bool keeps_lease = mutex->state == RLK_MUTEX_DETACHING && held &&
+			   atomic_load(&mutex->adoption) % 2 == 0 &&
+			   atomic_load(&mutex->releases) == 0;
 	int status;
 
-	mutex->detaches = kept;
-	mutex->ending.can_wait = !held && atomic_load(&mutex->users) == 1; /* Memory alone. */
-	if (!kept) {
-		rlk_blocking_leave(mutex->client);
+	/* Do not wake the client's thread only to free memory. */
+	mutex->free_call.can_wait = !held && atomic_load(&mutex->refs) == 1;
+	if (!keeps_lease) {
+		mutex->state = RLK_MUTEX_FREEING;
+		/* The program may call redlock_blocking_close_unused() next. */
+		rlk_blocking_announce_drop(mutex->client);
 	}
-	status = rlk_call_start(mutex->client, &mutex->ending, run_end, on_end);
+	status = rlk_call_start(mutex->client, &mutex->free_call, run_free, on_free_done);
 	if (status != 0) {
-		mutex->ending.status = status;
-		on_end(&mutex->ending);
+		mutex->free_call.status = status;
+		on_free_done(&mutex->free_call);
 	}
-	return kept && status == 0;
+	return keeps_lease && status == 0;
 }
 
-/* ---- Without a use: the client's thread has not heard of it ---------------------------------- */
+/* ---- Freeing on the calling thread ----------------------------------------------------------- */
 
-static void unmake(void *data)
+static void discard_lock(void *data)
 {
 	const struct redlock_mutex *mutex = data;
 
 	rlk_lock_discard(mutex->lock);
 }
 
-/* Free a mutex on this thread, if the client's thread has not seen it yet. So threads that make and
- * free mutexes all the time leave no backlog there. False: the client's thread has to end it. */
-static bool end_unused(struct redlock_mutex *mutex)
+/* Free the mutex and return true, unless the client's thread has already received it. This way, a
+ * thread that constantly creates and frees mutexes builds up no backlog there. */
+static bool free_unregistered(struct redlock_mutex *mutex)
 {
-	bool ended = atomic_load(&mutex->users) == 1 &&
-		     rlk_call_undo(mutex->client, unmake, mutex, &mutex->entering);
+	bool withdrawn = atomic_load(&mutex->refs) == 1 &&
+			 rlk_call_undo(mutex->client, discard_lock, mutex, &mutex->register_call);
 
-	if (ended) {
+	if (withdrawn) {
 		free(mutex);
 	}
-	return ended;
+	return withdrawn;
 }
 
-/* ---- Choosing the way ------------------------------------------------------------------------ */
+/* ---- Choosing among the three ---------------------------------------------------------------- */
 
-/* May the mutex call the program before the client's thread handles its next calls? Inside a
- * callback, on that thread, it cannot if that thread has not seen the mutex yet. */
+/* Returns true if a callback could run before the client's thread handles its next calls. An
+ * unregistered mutex cannot call back, but only that thread can check for one. */
 static bool may_call_back(const struct redlock_mutex *mutex)
 {
-	return mutex->calls_back && (!rlk_blocking_is_inside(mutex->client) || mutex->entered);
+	return mutex->has_callbacks &&
+	       (!rlk_blocking_is_inside(mutex->client) || mutex->registered);
 }
 
-bool rlk_mutex_end(struct redlock_mutex *mutex, bool detach)
+bool rlk_mutex_free_one(struct redlock_mutex *mutex, bool detach)
 {
-	if (end_unused(mutex)) {
+	mutex->state = detach ? RLK_MUTEX_DETACHING : RLK_MUTEX_FREEING;
+	if (free_unregistered(mutex)) {
 		return false;
 	}
-	return may_call_back(mutex) ? end_and_wait(mutex, detach) : end_later(mutex, detach);
+	return may_call_back(mutex) ? free_and_wait(mutex) : free_in_background(mutex);
 }
 
 /* ---- The public functions -------------------------------------------------------------------- */
 
-/* If this thread has not unlocked @own, drop its reference now: the thread may run for long, and
- * would keep the memory. */
-static bool end_own(struct redlock_mutex *own, bool detach)
+/* If this thread has not unlocked @own, drop the reference of its list now. Otherwise the memory
+ * would remain allocated until the thread exits. */
+static bool free_thread_mutex(struct redlock_mutex *own, bool detach)
 {
-	own->gone = true;
-	if (atomic_load(&own->thread) == rlk_thread_id() && own->noted) {
-		rlk_thread_forget(own);
+	if (atomic_load(&own->thread) == rlk_thread_id() && own->listed) {
+		rlk_thread_unlist(own);
 		rlk_mutex_drop(own);
 	}
-	return rlk_mutex_end(own, detach);
+	return rlk_mutex_free_one(own, detach);
 }
 
-static bool end_all(struct redlock_mutex *mutex, bool detach)
+static bool free_handle(struct redlock_mutex *mutex, bool detach)
 {
 	struct redlock_mutex *own, *next;
-	bool kept = false;
+	bool keeps_lease = false;
 
 	if (mutex == NULL || rlk_blocking_is_forked(mutex->client)) {
-		return false; /* In a child: the parent's thread is not here to ask. */
+		return false; /* The client's thread does not exist in a forked child. */
 	}
-	mutex->gone = true;
 	if (mutex->pattern == NULL) {
-		return rlk_mutex_end(mutex, detach);
+		return rlk_mutex_free_one(mutex, detach);
 	}
+	mutex->state = RLK_MUTEX_FREEING;
 	for (own = atomic_load(&mutex->next); own != NULL; own = next) {
 		next = atomic_load(&own->next);
-		kept |= end_own(own, detach);
+		keeps_lease |= free_thread_mutex(own, detach);
 	}
 	free(mutex->pattern);
 	free(mutex);
-	return kept;
+	return keeps_lease;
 }
 
 void redlock_mutex_free(struct redlock_mutex *mutex)
 {
 	RLK_EXPECT_MUTEX(mutex);
-	end_all(mutex, false);
+	free_handle(mutex, false);
 }
 
 bool redlock_mutex_detach(struct redlock_mutex *mutex)
 {
 	RLK_EXPECT_MUTEX(mutex);
-	return end_all(mutex, true);
+	return free_handle(mutex, true);
 }

@@ -1,32 +1,32 @@
 /* mutex_lease_end.c - follows the lease of a mutex until it ends.
  *
- * The mutex puts its own callbacks between the lock or permit and those of the program. It needs
- * them for operations that wait for the end of the lease or begin after it, and to free a detached
- * mutex with its lease. */
+ * The mutex intercepts on_at_risk and on_lost before they reach the program. It uses them to
+ * complete watches, to run postponed operations, to remember why the lease was lost, and to free
+ * itself if it is detached. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "../client/client.h"
+#include "../client/explain.h"
 #include "../client/lock_handle.h"
-#include "../lock/semaphore.h"
 #include "call.h"
 #include "mutex.h"
-
-static void end_detached(struct redlock_mutex *mutex);
 
 void rlk_mutex_drop(struct redlock_mutex *mutex)
 {
 	struct redlock_blocking *client = mutex->client;
 
-	if (atomic_fetch_sub(&mutex->users, 1) == 1) {
+	if (atomic_fetch_sub(&mutex->refs, 1) == 1) {
+		free(mutex->loss_text);
 		free(mutex);
-		rlk_blocking_drop_left(client);
+		rlk_blocking_drop_announced(client);
 	}
 }
 
-/* ---- Operations that wait for the end of the lease ------------------------------------------- */
+/* ---- Watches --------------------------------------------------------------------------------- */
 
-/* @all: the lease is over; else it is at risk. Returns whether any watch has ended. */
-static bool end_watches(struct redlock_mutex *mutex, bool all, int status)
+/* Complete @all watches, or only those that wait for a risk. Returns true if there were any. */
+static bool complete_watches(struct redlock_mutex *mutex, bool all, int status)
 {
 	struct rlk_watch **at = &mutex->watches, *watch;
 	bool any = false;
@@ -34,7 +34,7 @@ static bool end_watches(struct redlock_mutex *mutex, bool all, int status)
 	while ((watch = *at) != NULL) {
 		if (all || watch->until_at_risk) {
 			*at = watch->next;
-			watch->over(watch, status);
+			watch->done(watch, status);
 			any = true;
 		} else {
 			at = &watch->next;
@@ -45,104 +45,74 @@ static bool end_watches(struct redlock_mutex *mutex, bool all, int status)
 
 void rlk_mutex_forget_lease(struct redlock_mutex *mutex)
 {
-	mutex->risk_unreported = mutex->taken = false;
+	mutex->risk_unreported = false;
+	if (mutex->loss != 0) {
+		free(mutex->loss_text);
+		mutex->loss_text = NULL;
+		mutex->loss = 0;
+	}
 	rlk_adoption_revoke(mutex);
-	end_watches(mutex, true, REDLOCK_ECANCELED);
+	complete_watches(mutex, true, REDLOCK_ECANCELED);
 }
 
-/* ---- Callbacks of the lock or permit --------------------------------------------------------- */
+/* ---- Callbacks of the lock ------------------------------------------------------------------- */
 
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
 	struct redlock_mutex *mutex = lock->mutex;
 
-	mutex->risk_unreported = !end_watches(mutex, false, status);
+	mutex->risk_unreported = !complete_watches(mutex, false, status);
 	if (mutex->on_at_risk != NULL) {
 		mutex->on_at_risk(lock, status, report, data);
 	}
 }
 
-static void on_permit_at_risk(struct redlock_semaphore *semaphore, int status,
-			      const struct redlock_report *report, void *data)
+/* The report is valid only during on_lost, so save its text for the operations that fail later.
+ * Without memory for that, they report only the status. */
+static void save_loss(struct redlock_mutex *mutex, int status, const struct redlock_report *report)
 {
-	struct redlock_mutex *mutex = semaphore->mutex;
+	struct redlock_error why;
 
-	mutex->risk_unreported = !end_watches(mutex, false, status);
-	if (mutex->on_permit_at_risk != NULL) {
-		mutex->on_permit_at_risk(semaphore, status, report, data);
-	}
+	rlk_explain(&why, mutex->lock->client, report->resource, report->resource_len, status,
+		    report);
+	free(mutex->loss_text);
+	mutex->loss_text = strdup(why.text);
+	mutex->loss = status;
 }
 
-static void note_loss(struct redlock_mutex *mutex, int status)
-{
-	mutex->taken = status == REDLOCK_ELOST;
-	end_watches(mutex, true, status);
-	rlk_calls_run_all(rlk_mutex_take_postponed(mutex));
-}
-
-/* The program may free a mutex in its callback, unless it has let go of it before. */
+/* Unless the mutex is detached, the program's callback may free it. */
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
 	struct redlock_mutex *mutex = lock->mutex;
-	bool detached = mutex->detached;
+	bool detached = mutex->state == RLK_MUTEX_DETACHED;
 
-	note_loss(mutex, status);
+	save_loss(mutex, status, report);
+	complete_watches(mutex, true, status);
+	rlk_calls_run_all(rlk_mutex_pop_postponed(mutex));
 	if (mutex->on_lost != NULL) {
 		mutex->on_lost(lock, status, report, data);
 	}
 	if (detached) {
-		end_detached(mutex);
+		rlk_mutex_finish_free(mutex);
+		rlk_mutex_drop_handle(mutex);
 	}
 }
 
-static void on_permit_lost(struct redlock_semaphore *semaphore, int status,
-			   const struct redlock_report *report, void *data)
-{
-	struct redlock_mutex *mutex = semaphore->mutex;
-	bool detached = mutex->detached;
-
-	note_loss(mutex, status);
-	if (mutex->on_permit_lost != NULL) {
-		mutex->on_permit_lost(semaphore, status, report, data);
-	}
-	if (detached) {
-		end_detached(mutex);
-	}
-}
-
-static void listen_to_permit(struct redlock_mutex *mutex)
-{
-	struct redlock_semaphore *semaphore = mutex->semaphore;
-
-	mutex->on_permit_at_risk = semaphore->at_risk.cb;
-	mutex->on_permit_lost = semaphore->lost.cb;
-	semaphore->at_risk.cb = on_permit_at_risk;
-	semaphore->lost.cb = on_permit_lost;
-}
-
-static void listen_to_lock(struct redlock_mutex *mutex)
+void rlk_mutex_listen(struct redlock_mutex *mutex)
 {
 	struct redlock_lock *lock = mutex->lock;
 
+	lock->mutex = mutex;
 	mutex->on_at_risk = lock->cb[RLK_AT_RISK];
 	mutex->on_lost = lock->cb[RLK_LOST];
 	lock->cb[RLK_AT_RISK] = on_at_risk;
 	lock->cb[RLK_LOST] = on_lost;
 }
 
-void rlk_mutex_listen(struct redlock_mutex *mutex)
-{
-	if (mutex->semaphore != NULL) {
-		listen_to_permit(mutex);
-	} else {
-		listen_to_lock(mutex);
-	}
-}
-
-/* Until the end of its lease has been told. */
-static bool is_held(const struct redlock_mutex *mutex)
+/* Unlike redlock_lock_held(), this remains true until on_lost is called. */
+static bool has_lease(const struct redlock_mutex *mutex)
 {
 	const struct rlk_lock *core = rlk_mutex_core(mutex);
 
@@ -150,7 +120,7 @@ static bool is_held(const struct redlock_mutex *mutex)
 	       (atomic_load(&core->valid_until_us) != 0 || rlk_mutex_loss_is_due(mutex));
 }
 
-/* Has a renewal averted the last risk? */
+/* Returns true if the lease has been renewed since the last on_at_risk. */
 static bool is_renewed(const struct redlock_mutex *mutex)
 {
 	const struct rlk_lock *core = rlk_mutex_core(mutex);
@@ -164,29 +134,29 @@ void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch)
 {
 	if (watch->until_at_risk && mutex->risk_unreported && !is_renewed(mutex)) {
 		mutex->risk_unreported = false;
-		watch->over(watch, 0);
-	} else if (!is_held(mutex)) {
-		watch->over(watch, mutex->taken ? REDLOCK_ELOST : REDLOCK_EEXPIRED);
+		watch->done(watch, 0);
+	} else if (!has_lease(mutex)) {
+		watch->done(watch, mutex->loss == REDLOCK_ELOST ? REDLOCK_ELOST : REDLOCK_EEXPIRED);
 	} else {
 		watch->next = mutex->watches;
 		mutex->watches = watch;
 	}
 }
 
-/* ---- Leases that are still another process's ------------------------------------------------- */
+/* ---- Unreported adoptions -------------------------------------------------------------------- */
 
-bool rlk_mutex_leave_unreported(struct redlock_mutex *mutex)
+bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex)
 {
 	if (!rlk_adoption_revoke(mutex)) {
 		return false;
 	}
-	if (redlock_leave(mutex->lock) == 0) { /* Else it has no lease, so it deletes nothing. */
+	if (redlock_leave(mutex->lock) == 0) { /* If it fails, there is no lease to release. */
 		rlk_mutex_forget_lease(mutex);
 	}
 	return true;
 }
 
-void rlk_mutexes_leave_unreported(struct redlock_client *client)
+void rlk_mutexes_revoke_adoptions(struct redlock_client *client)
 {
 	struct rlk_lock *core;
 
@@ -195,44 +165,37 @@ void rlk_mutexes_leave_unreported(struct redlock_client *client)
 
 		if (mutex != NULL && atomic_load(&mutex->adoption) % 2 == 1) {
 			atomic_store(&mutex->revoked_by_close, true);
-			end_watches(mutex, true, REDLOCK_ECLOSED);
-			rlk_mutex_leave_unreported(mutex);
+			complete_watches(mutex, true, REDLOCK_ECLOSED);
+			rlk_mutex_revoke_adoption(mutex);
 		}
 	}
 }
 
-/* ---- Ending the lease ------------------------------------------------------------------------ */
+/* ---- Freeing the lock ------------------------------------------------------------------------ */
 
-void rlk_mutex_free_lease(void *data)
+void rlk_mutex_free_lock(void *data)
 {
 	struct redlock_mutex *mutex = data;
 
-	mutex->ended = true;
+	mutex->state = RLK_MUTEX_FREED;
 	redlock_lock_free(mutex->lock);
-	redlock_semaphore_free(mutex->semaphore);
 }
 
-bool rlk_mutex_end_lease(struct redlock_mutex *mutex, bool detach)
+bool rlk_mutex_finish_free(struct redlock_mutex *mutex)
 {
-	rlk_mutex_leave_unreported(mutex);
-	if (detach && is_held(mutex)) {
-		mutex->detached = true;
+	rlk_mutex_revoke_adoption(mutex);
+	if (mutex->state == RLK_MUTEX_DETACHING && has_lease(mutex)) {
+		mutex->state = RLK_MUTEX_DETACHED;
 		return true;
 	}
-	rlk_mutex_forget_lease(mutex); /* Its watches name the lock. */
-	rlk_mutex_free_lease(mutex);
-	rlk_calls_run_all(rlk_mutex_take_postponed(mutex)); /* They find that it has ended. */
+	rlk_mutex_forget_lease(mutex); /* First, because the watches use the lock. */
+	rlk_mutex_free_lock(mutex);
+	rlk_calls_run_all(rlk_mutex_pop_postponed(mutex)); /* They fail with REDLOCK_ECANCELED. */
 	return false;
 }
 
-void rlk_mutex_let_go(struct redlock_mutex *mutex)
+void rlk_mutex_drop_handle(struct redlock_mutex *mutex)
 {
-	rlk_blocking_leave(mutex->client);
+	rlk_blocking_announce_drop(mutex->client);
 	rlk_mutex_drop(mutex);
-}
-
-static void end_detached(struct redlock_mutex *mutex)
-{
-	rlk_mutex_end_lease(mutex, false);
-	rlk_mutex_let_go(mutex);
 }

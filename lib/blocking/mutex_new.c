@@ -1,15 +1,15 @@
 /* mutex_new.c - redlock_mutex_new() and its variants.
  *
- * A lock is created on the calling thread, and joins its client with that client's next call, so
- * neither thread waits for the other. Permits, and locks in memory of the program's own allocator,
- * are created on the client's thread. */
+ * The lock is created on the calling thread, and registered when the client's thread handles its
+ * next call, so neither thread waits for the other. However, a custom allocator may be called only
+ * on the client's thread, so a client that has one creates its locks there. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "../client/lock_handle.h"
 #include "../config/options.h"
 #include "../core/list.h"
-#include "../lock/lock.h"
+#include "../lock/handle.h"
 #include "../lock/semaphore.h"
 #include "../text/status.h"
 #include "call.h"
@@ -17,87 +17,55 @@
 
 /* ---- One mutex ------------------------------------------------------------------------------- */
 
-struct making {
+struct new_request {
 	struct rlk_call call;
 	struct redlock_mutex *mutex;
 	const struct redlock_resource *resources;
 	size_t count;
 	const struct redlock_lock_options *options;
-	/* For a permit, in place of these options: */
-	const struct redlock_semaphore_options *permit_options;
-	uint32_t permits;
-	bool made; /* Or refused, with a text. */
+	bool attempted; /* If so, a failure already has its error message. */
 };
 
-/* Let callbacks find the mutex from their lock or semaphore. */
-static void belong(struct redlock_mutex *mutex)
+static void run_create(struct rlk_call *call)
 {
-	if (mutex->lock != NULL) {
-		mutex->lock->mutex = mutex;
-	} else {
-		mutex->semaphore->mutex = mutex;
-	}
-	rlk_mutex_listen(mutex);
-}
-
-static void make(struct rlk_call *call)
-{
-	struct making *making = RLK_CONTAINER_OF(call, struct making, call);
+	struct new_request *request = RLK_CONTAINER_OF(call, struct new_request, call);
 	struct redlock_client *client = rlk_blocking_client(call->client);
-	int status;
+	int status = redlock_lock_new_all(&request->mutex->lock, client, request->resources,
+					  request->count, request->options);
 
-	if (making->permit_options != NULL) {
-		status = redlock_semaphore_new(&making->mutex->semaphore, client,
-					       making->resources->bytes, making->resources->len,
-					       making->permits, making->permit_options);
-	} else {
-		status = redlock_lock_new_all(&making->mutex->lock, client, making->resources,
-					      making->count, making->options);
-	}
-	making->made = true;
-	making->mutex->entered = true;
+	request->attempted = true;
+	request->mutex->registered = true;
 	if (status == 0) {
-		belong(making->mutex);
+		rlk_mutex_listen(request->mutex);
 		rlk_blocking_keep(call->client);
 	}
 	rlk_call_done(call, status);
 }
 
-static int make_here(void *data)
+static int create_here(void *data)
 {
-	struct making *making = data;
-	struct redlock_mutex *mutex = making->mutex;
+	struct new_request *request = data;
+	struct redlock_mutex *mutex = request->mutex;
 	int status = rlk_lock_create(&mutex->lock, rlk_blocking_client(mutex->client),
-				     making->resources, making->count, making->options);
+				     request->resources, request->count, request->options);
 
-	making->made = true;
+	request->attempted = true;
 	if (status == 0) {
-		belong(mutex);
+		rlk_mutex_listen(mutex);
 	}
 	return status;
 }
 
-static void enter(struct rlk_call *call)
+static void run_register(struct rlk_call *call)
 {
-	struct redlock_mutex *mutex = RLK_CONTAINER_OF(call, struct redlock_mutex, entering);
+	struct redlock_mutex *mutex = RLK_CONTAINER_OF(call, struct redlock_mutex, register_call);
 
 	rlk_lock_register(mutex->lock);
-	mutex->entered = true;
+	mutex->registered = true;
 }
 
-static bool has_callbacks(const struct making *making)
-{
-	const struct redlock_semaphore_options *permit = making->permit_options;
-	const struct redlock_lock_options *lock = making->options;
-
-	return permit != NULL ? permit->on_at_risk != NULL || permit->on_lost != NULL ||
-					permit->on_waiting != NULL
-			      : lock->on_at_risk != NULL || lock->on_lost != NULL ||
-					lock->on_waiting != NULL;
-}
-
-/* The client's thread could not be asked. */
-static int say_not_called(struct redlock_error *error, int status)
+/* Write the error message for a call that the client has refused. */
+static int explain_refusal(struct redlock_error *error, int status)
 {
 	return status == REDLOCK_EBUSY ? rlk_error(error, status,
 						   "cannot create a mutex in a callback, which "
@@ -106,7 +74,7 @@ static int say_not_called(struct redlock_error *error, int status)
 }
 
 static int new_one(struct redlock_mutex **out, struct redlock_blocking *client,
-		   struct making *making, struct redlock_error *error)
+		   struct new_request *request, struct redlock_error *error)
 {
 	int status;
 
@@ -114,33 +82,36 @@ static int new_one(struct redlock_mutex **out, struct redlock_blocking *client,
 		return rlk_error(error, REDLOCK_EINVAL, "%s",
 				 out == NULL ? "mutex: NULL" : "client: NULL, is it closed?");
 	}
-	making->mutex = calloc(1, sizeof *making->mutex);
-	if (making->mutex == NULL) {
+	request->mutex = calloc(1, sizeof *request->mutex);
+	if (request->mutex == NULL) {
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	making->mutex->client = client;
-	making->mutex->whole = making->mutex;
-	atomic_init(&making->mutex->users, 1);
-	making->mutex->calls_back = has_callbacks(making);
-	making->mutex->entering.run = enter;
-	status = making->permit_options != NULL || rlk_blocking_has_allocator(client)
-			 ? rlk_call(client, &making->call, make)
-			 : rlk_call_here(client, make_here, making, &making->mutex->entering);
+	request->mutex->client = client;
+	request->mutex->handle = request->mutex;
+	atomic_init(&request->mutex->state, RLK_MUTEX_IN_USE);
+	atomic_init(&request->mutex->refs, 1);
+	request->mutex->has_callbacks = request->options->on_at_risk != NULL ||
+					request->options->on_lost != NULL ||
+					request->options->on_waiting != NULL;
+	request->mutex->register_call.run = run_register;
+	status = rlk_blocking_has_allocator(client) ? rlk_call(client, &request->call, run_create)
+						    : rlk_call_here(client, create_here, request,
+								    &request->mutex->register_call);
 	if (status != 0) {
-		free(making->mutex);
-		return making->made ? status : say_not_called(error, status);
+		free(request->mutex);
+		return request->attempted ? status : explain_refusal(error, status);
 	}
-	*out = making->mutex;
+	*out = request->mutex;
 	return 0;
 }
 
 /* ---- With the option per_thread -------------------------------------------------------------- */
 
-/* What is needed to create the mutex of another thread: see mutex_per_thread.c. */
+/* The arguments from which the mutex of each further thread is created. */
 struct rlk_pattern {
 	struct redlock_lock_options options;
 	size_t count;
-	struct redlock_resource resources[]; /* Their names stand behind them. */
+	struct redlock_resource resources[]; /* The names are stored after the array. */
 };
 
 static struct rlk_pattern *new_pattern(const struct redlock_resource *resources, size_t count,
@@ -175,7 +146,7 @@ int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *m
 		       struct redlock_error *error)
 {
 	struct redlock_lock_options options = mutex->pattern->options;
-	struct making making = {
+	struct new_request request = {
 		.resources = mutex->pattern->resources,
 		.count = mutex->pattern->count,
 		.options = &options,
@@ -183,34 +154,34 @@ int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *m
 	int status;
 
 	options.error = error;
-	options.data = redlock_lock_data(atomic_load(&mutex->next)->lock); /* All have the same. */
-	status = new_one(out, mutex->client, &making, error);
+	options.data = redlock_lock_data(atomic_load(&mutex->next)->lock); /* Same in all. */
+	status = new_one(out, mutex->client, &request, error);
 	if (status == 0) {
-		(*out)->whole = mutex->whole;
+		(*out)->handle = mutex->handle;
 	}
 	return status;
 }
 
 /* @first: the mutex of the first thread. It is created at once, so that invalid arguments are
  * reported here. */
-static int new_for_threads(struct redlock_mutex **out, struct redlock_mutex *first,
-			   const struct making *making)
+static int new_shared_handle(struct redlock_mutex **out, struct redlock_mutex *first,
+			     const struct new_request *request)
 {
 	struct redlock_mutex *mutex = calloc(1, sizeof *mutex);
 	struct rlk_pattern *pattern =
-		new_pattern(making->resources, making->count, making->options);
+		new_pattern(request->resources, request->count, request->options);
 
 	if (mutex == NULL || pattern == NULL) {
 		free(mutex);
 		free(pattern);
-		rlk_mutex_end(first, false);
-		return rlk_error_of_status(making->options->error, REDLOCK_ENOMEM);
+		rlk_mutex_free_one(first, false);
+		return rlk_error_of_status(request->options->error, REDLOCK_ENOMEM);
 	}
 	/* NOLINTNEXTLINE(*NullDereference): new_one() has succeeded, so @first is set. */
 	mutex->client = first->client;
-	first->whole = mutex->whole = mutex;
+	first->handle = mutex->handle = mutex;
 	rlk_threads_watch();
-	atomic_init(&mutex->users, 1);
+	atomic_init(&mutex->refs, 1);
 	mutex->pattern = pattern;
 	atomic_store(&mutex->next, first);
 	*out = mutex;
@@ -224,7 +195,7 @@ int redlock_mutex_new_all(struct redlock_mutex **out, struct redlock_blocking *c
 			  const struct redlock_lock_options *options)
 {
 	struct redlock_lock_options known;
-	struct making making = {.resources = resources, .count = count, .options = &known};
+	struct new_request request = {.resources = resources, .count = count, .options = &known};
 	struct redlock_mutex *first = NULL;
 	bool per_thread;
 	int status = rlk_lock_options_import(&known, options);
@@ -235,12 +206,12 @@ int redlock_mutex_new_all(struct redlock_mutex **out, struct redlock_blocking *c
 	known.size = sizeof known;
 	per_thread = known.per_thread;
 	known.per_thread = false;
-	status = new_one(out != NULL ? &first : NULL, client, &making, known.error);
+	status = new_one(out != NULL ? &first : NULL, client, &request, known.error);
 	if (status != 0) {
 		return status;
 	}
 	if (per_thread) {
-		return new_for_threads(out, first, &making);
+		return new_shared_handle(out, first, &request);
 	}
 	/* NOLINTNEXTLINE(*NullDereference): new_one() fails if @out is NULL. */
 	*out = first;
@@ -260,11 +231,15 @@ int redlock_mutex_new_permit(struct redlock_mutex **out, struct redlock_blocking
 			     const void *resource, size_t resource_len, uint32_t permits,
 			     const struct redlock_semaphore_options *options)
 {
-	const struct redlock_resource one = {resource, resource_len};
-	struct redlock_semaphore_options known;
-	struct making making = {.resources = &one, .permits = permits, .permit_options = &known};
-	int status = rlk_semaphore_options_import(&known, options);
+	struct redlock_lock_options converted;
+	int status = rlk_semaphore_convert(&converted, permits, options);
 
-	known.size = sizeof known;
-	return status != 0 ? status : new_one(out, client, &making, known.error);
+	if (status == 0) {
+		status = redlock_mutex_new(out, client, resource, resource_len, &converted);
+	}
+	if (status == 0) {
+		/* NOLINTNEXTLINE(*NullDereference): redlock_mutex_new() has set *@out. */
+		rlk_semaphore_bind((*out)->lock, options);
+	}
+	return status;
 }

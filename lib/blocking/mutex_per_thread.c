@@ -35,7 +35,7 @@ static struct redlock_mutex *take_unused(const struct redlock_mutex *mutex)
 	return unused;
 }
 
-int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
+int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
 		     struct redlock_error *error)
 {
 	struct redlock_mutex *first;
@@ -47,7 +47,7 @@ int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
 	}
 	*own = take_unused(mutex);
 	if (*own != NULL) {
-		rlk_thread_note(*own);
+		rlk_thread_list(*own);
 		return 0;
 	}
 	status = rlk_mutex_new_like(own, mutex, error);
@@ -55,7 +55,7 @@ int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
 		return status;
 	}
 	atomic_store(&(*own)->thread, rlk_thread_id());
-	rlk_thread_note(*own);
+	rlk_thread_list(*own);
 	first = atomic_load(&mutex->next);
 	do {
 		atomic_store(&(*own)->next, first);
@@ -63,17 +63,17 @@ int rlk_thread_enter(struct redlock_mutex **own, struct redlock_mutex *mutex,
 	return 0;
 }
 
-void rlk_thread_leave(struct redlock_mutex *own)
+void rlk_thread_unclaim(struct redlock_mutex *own)
 {
-	bool noted;
+	bool listed;
 
 	if (own != NULL) {
-		noted = own->noted;
-		if (noted) {
-			rlk_thread_forget(own);
+		listed = own->listed;
+		if (listed) {
+			rlk_thread_unlist(own);
 		}
 		atomic_store(&own->thread, 0);
-		if (noted) {
+		if (listed) {
 			rlk_mutex_drop(own);
 		}
 	}

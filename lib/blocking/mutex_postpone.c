@@ -1,13 +1,13 @@
 /* mutex_postpone.c - operations that overlap, because the program does not wait for each of them.
  *
- * The program may begin an operation while a release is under way, or while on_lost is due. It
- * cannot know of either, and the lock would refuse with REDLOCK_EBUSY. So the operation is
+ * The program may start an operation while a release is in progress, or while on_lost is due. It
+ * cannot detect either case, and the lock would fail with REDLOCK_EBUSY. The operation is therefore
  * postponed until that callback.
  *
- * The success of an adoption may wait in the program's completions. Until the program collects it,
- * the lease is another process's as far as anyone knows, so its keys must not be deleted. The
- * thread that collects the result races with the client's thread, which may give the lease up. One
- * counter decides between them:
+ * An adoption takes over the lease of another process. Its result may wait in the program's
+ * completion queue. Until the program collects it, the other process may still rely on the lease,
+ * so its keys must not be deleted. The thread that collects the result races with the client's
+ * thread, which may revoke the adoption. An atomic counter decides which of them wins:
  *
  *   n (even) --begun--> n + 1 --collected--> n + 2    the program owns the lease
  *                         `-----revoked----> n + 4    the result becomes an error */
@@ -39,7 +39,7 @@ bool rlk_mutex_postpone(struct rlk_operation *operation)
 	return true;
 }
 
-struct rlk_call *rlk_mutex_take_postponed(struct redlock_mutex *mutex)
+struct rlk_call *rlk_mutex_pop_postponed(struct redlock_mutex *mutex)
 {
 	struct rlk_call *calls = mutex->postponed;
 
@@ -67,9 +67,9 @@ bool rlk_mutex_cancel_postponed(struct redlock_mutex *mutex)
 	return any;
 }
 
-/* ---- Adoptions that the program has not learned of ------------------------------------------- */
+/* ---- Unreported adoptions -------------------------------------------------------------------- */
 
-void rlk_adoption_note(struct rlk_operation *operation)
+void rlk_adoption_track(struct rlk_operation *operation)
 {
 	_Atomic unsigned *adoption = &operation->mutex->adoption;
 	unsigned now = operation->adopts ? atomic_fetch_or(adoption, 1) | 1 : atomic_load(adoption);
@@ -83,7 +83,7 @@ int rlk_adoption_report(const struct rlk_operation *operation)
 	unsigned seen = operation->adoption, reported = seen + 1;
 
 	if (seen == 0 || atomic_compare_exchange_strong(&mutex->adoption, &seen, reported) ||
-	    seen == reported) { /* By another extension of the same lease. */
+	    seen == reported) { /* Another extension has already reported it. */
 		return 0;
 	}
 	return atomic_load(&mutex->revoked_by_close) ? REDLOCK_ECLOSED : REDLOCK_ECANCELED;

@@ -14,11 +14,11 @@
 
 static void run_abandon(struct rlk_call *call)
 {
-	struct redlock_mutex *own = RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning);
-	struct rlk_lock *core = own->ended ? NULL : &own->lock->core;
+	struct redlock_mutex *own = RLK_CONTAINER_OF(call, struct redlock_mutex, abandon_call);
+	struct rlk_lock *core = own->state == RLK_MUTEX_FREED ? NULL : rlk_mutex_core(own);
 
 	if (core != NULL && (core->state == RLK_HELD || core->state == RLK_EXTENDING)) {
-		own->lock->abandoned = true;
+		rlk_lock_of(core)->abandoned = true;
 		core->config.auto_renew = false;
 		core->holding.renew_us = RLK_NEVER;
 		rlk_trace(core->cluster, "not renewed any more: %s",
@@ -29,7 +29,7 @@ static void run_abandon(struct rlk_call *call)
 
 static void on_abandoned(struct rlk_call *call)
 {
-	rlk_mutex_drop(RLK_CONTAINER_OF(call, struct redlock_mutex, abandoning));
+	rlk_mutex_drop(RLK_CONTAINER_OF(call, struct redlock_mutex, abandon_call));
 }
 
 static void on_thread_end(void *last)
@@ -39,7 +39,8 @@ static void on_thread_end(void *last)
 	for (; own != NULL; own = next) {
 		next = own->held_before;
 		atomic_store(&own->thread, ENDED);
-		if (rlk_call_start(own->client, &own->abandoning, run_abandon, on_abandoned) != 0) {
+		if (rlk_call_start(own->client, &own->abandon_call, run_abandon, on_abandoned) !=
+		    0) {
 			rlk_mutex_drop(own);
 		}
 	}
@@ -60,20 +61,20 @@ void rlk_threads_watch(void)
 	pthread_once(&once, make_key);
 }
 
-void rlk_thread_note(struct redlock_mutex *own)
+void rlk_thread_list(struct redlock_mutex *own)
 {
 	if (has_key) {
 		own->held_before = pthread_getspecific(key);
-		own->noted = pthread_setspecific(key, own) == 0;
-		atomic_fetch_add(&own->users, own->noted);
+		own->listed = pthread_setspecific(key, own) == 0;
+		atomic_fetch_add(&own->refs, own->listed);
 	}
 }
 
-void rlk_thread_forget(struct redlock_mutex *own)
+void rlk_thread_unlist(struct redlock_mutex *own)
 {
 	struct redlock_mutex *at = pthread_getspecific(key);
 
-	own->noted = false;
+	own->listed = false;
 	if (at == own) {
 		pthread_setspecific(key, own->held_before);
 	} else {

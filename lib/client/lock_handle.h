@@ -1,7 +1,10 @@
 /* lock_handle.h - struct redlock_lock: what the library keeps around the core's lock.
  *
- * lock/lock.c has its functions. It is declared here because reports, health checks and closing
- * need its members, too. */
+ * lock/ has its functions. It is declared here because reports, health checks and closing need its
+ * members, too.
+ *
+ * The handle of a permit does not use its own core, because each of its slots is a lock. To get
+ * from a program's handle to a core, call rlk_lock_current() in lock/handle.h. */
 #ifndef RLK_CLIENT_LOCK_HANDLE_H
 #define RLK_CLIENT_LOCK_HANDLE_H
 
@@ -25,12 +28,21 @@ struct redlock_lock {
 	uint8_t cancelled;		 /* A bit for each cancelled operation. */
 	bool abandoned;			 /* Its thread has exited without unlocking it. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
+	bool is_permit;			 /* It is part of a struct rlk_permit. */
 	struct rlk_lock core;		 /* Last: it ends in an array. */
 };
 
 static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
 {
 	return RLK_CONTAINER_OF(core, struct redlock_lock, core);
+}
+
+/* Where the data for the callback of @event is stored. */
+static inline void **rlk_data_of(struct redlock_lock *lock, enum rlk_event event)
+{
+	return &lock->data[event == RLK_RELEASED ? RLK_LOST
+			   : event == RLK_LOST	 ? RLK_AT_RISK
+						 : event];
 }
 
 /* The length of a name, which may be REDLOCK_TEXT. */

@@ -1,10 +1,9 @@
-/* lock.c - the public functions of a lock on an event loop.
+/* lock.c - a plain lock on an event loop: a program's lock, or one slot of a permit.
  *
  * The core (core/lock.h) makes all decisions about a lease. This file checks what the program asks
  * for, passes it on to the core, and turns the core's events into the program's callbacks. */
 #include "lock.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "../client/client.h"
@@ -20,14 +19,10 @@
 #include "../core/taken.h"
 #include "../core/told_ttl.h"
 #include "../core/validity.h"
+#include "../core/votes.h"
 #include "../redis/wire.h"
 #include "../text/secret.h"
 #include "../text/status.h"
-
-static void **data_of(struct redlock_lock *lock, enum rlk_event news)
-{
-	return &lock->data[news == RLK_RELEASED ? RLK_LOST : news == RLK_LOST ? RLK_AT_RISK : news];
-}
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
 
@@ -111,7 +106,7 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */
 		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
 	}
-	cb(lock, status, &report, *data_of(lock, news));
+	cb(lock, status, &report, *rlk_data_of(lock, news));
 }
 
 /* Free what the options on_waiting and unless_held have added to a lock. */
@@ -153,18 +148,14 @@ static void begin(struct redlock_lock *lock, enum rlk_event operation, redlock_l
 		  void *data)
 {
 	lock->cb[operation] = cb;
-	*data_of(lock, operation) = data;
+	*rlk_data_of(lock, operation) = data;
 	rlk_client_wake(lock->client);
 }
 
-int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb, void *data)
+int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb, void *data)
 {
-	int status;
+	int status = refusal(lock);
 
-	if (lock == NULL || cb == NULL) {
-		return REDLOCK_EINVAL;
-	}
-	status = refusal(lock);
 	if (status == 0) {
 		status = rlk_lock_acquire(&lock->core, wait_ms);
 	}
@@ -181,31 +172,25 @@ int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb
 	return status;
 }
 
-int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 {
-	int status;
+	int status = refusal(lock);
 
-	if (lock == NULL || cb == NULL) {
-		return REDLOCK_EINVAL;
-	}
-	status = refusal(lock);
 	if (status == 0) {
 		status = rlk_lock_extend(&lock->core);
 	}
 	if (status == 0) {
 		begin(lock, RLK_EXTENDED, cb, data);
+	} else if (status == REDLOCK_EEXPIRED) {
+		rlk_client_wake(lock->client); /* on_lost may be due. */
 	}
 	return status;
 }
 
-int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 {
-	int status;
+	int status = refusal(lock);
 
-	if (lock == NULL) {
-		return REDLOCK_EINVAL;
-	}
-	status = refusal(lock);
 	if (status == 0) {
 		status = rlk_lock_release(&lock->core, cb != NULL);
 	}
@@ -218,17 +203,10 @@ int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 	return status;
 }
 
-int redlock_leave(struct redlock_lock *lock)
+int rlk_plain_leave(struct redlock_lock *lock)
 {
-	int status;
+	int status = refusal(lock);
 
-	if (lock == NULL) {
-		return REDLOCK_EINVAL;
-	}
-	if (lock->core.config.shared) {
-		return REDLOCK_EUNSUPPORTED;
-	}
-	status = refusal(lock);
 	if (status == 0) {
 		status = rlk_lock_leave(&lock->core);
 	}
@@ -241,20 +219,10 @@ int redlock_leave(struct redlock_lock *lock)
 	return status;
 }
 
-int redlock_cancel(struct redlock_lock *lock)
+int rlk_plain_cancel(struct redlock_lock *lock)
 {
-	unsigned cancelled;
+	unsigned cancelled = lock->cancelled;
 
-	if (lock == NULL) {
-		return REDLOCK_EINVAL;
-	}
-	if (rlk_is_forked(&lock->client->process)) {
-		return REDLOCK_EFORKED;
-	}
-	if (rlk_is_elsewhere(lock->client)) {
-		return REDLOCK_ETHREAD;
-	}
-	cancelled = lock->cancelled;
 	cancel_pending(lock, RLK_ACQUIRED);
 	cancel_pending(lock, RLK_EXTENDED);
 	if (lock->cancelled == cancelled) {
@@ -267,57 +235,21 @@ int redlock_cancel(struct redlock_lock *lock)
 	return 0;
 }
 
-/* ---- Getters and setters --------------------------------------------------------------------- */
-
-const char *redlock_lock_resource(const struct redlock_lock *lock, size_t *len)
+int rlk_plain_timeout_status(struct redlock_lock *lock)
 {
-	if (lock == NULL) {
-		return NULL;
-	}
-	if (len != NULL) {
-		*len = lock->resource_len;
-	}
-	return lock->resource;
-}
+	const struct rlk_lock *core = &lock->core;
+	struct redlock_report report;
+	int status;
 
-void *redlock_lock_data(const struct redlock_lock *lock)
-{
-	return lock == NULL ? NULL : lock->data[RLK_AT_RISK];
-}
-
-void redlock_lock_set_data(struct redlock_lock *lock, void *data)
-{
-	if (lock != NULL) {
-		lock->data[RLK_AT_RISK] = data;
-	}
-}
-
-bool redlock_lock_held(const struct redlock_lock *lock)
-{
-	return lock != NULL && !rlk_is_forked(&lock->client->process) &&
-	       rlk_clock_us() < atomic_load(&lock->core.valid_until_us);
-}
-
-uint64_t redlock_lock_validity_ms(const struct redlock_lock *lock)
-{
-	if (lock == NULL || rlk_is_forked(&lock->client->process)) {
+	if (!rlk_lock_wants(core)) {
 		return 0;
 	}
-	return rlk_until(atomic_load(&lock->core.valid_until_us), rlk_clock_us()) / 1000;
-}
-
-const char *redlock_lock_token(const struct redlock_lock *lock, size_t *len)
-{
-	if (!redlock_lock_held(lock)) {
-		return NULL;
+	status = core->state == RLK_QUEUED ? rlk_wait_why(lock, &report)
+					   : rlk_votes_why_waiting(core);
+	if (status == REDLOCK_EHELD && core->state == RLK_QUEUED) {
+		return REDLOCK_ETIMEDOUT;
 	}
-	rlk_lock_disclose_token(&lock->core);
-	return rlk_undisclosed_token(&lock->core, len);
-}
-
-uint64_t redlock_lock_fence(const struct redlock_lock *lock)
-{
-	return redlock_lock_held(lock) ? lock->core.attempt->fence : 0;
+	return status == REDLOCK_ENOQUORUM ? status : 0;
 }
 
 /* ---- Creating a lock ------------------------------------------------------------------------- */
@@ -446,7 +378,7 @@ static void discard(struct redlock_client *client, struct redlock_lock *lock, st
 	rlk_free(client, name);
 }
 
-void rlk_lock_discard(struct redlock_lock *lock)
+void rlk_plain_discard(struct redlock_lock *lock)
 {
 	struct redlock_client *client = lock->client;
 
@@ -507,13 +439,8 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 	struct rlk_lock_config config;
 	struct redlock_lock *lock;
 	struct rlk_name *name;
-	int status;
+	int status = check(client, resources, count, options);
 
-	if (out == NULL || client == NULL) {
-		return rlk_error(options->error, REDLOCK_EINVAL, "%s",
-				 out == NULL ? "lock: NULL" : "client: NULL, is it closed?");
-	}
-	status = check(client, resources, count, options);
 	if (status != 0) {
 		return status;
 	}
@@ -534,7 +461,7 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 	}
 	lock->cb[RLK_AT_RISK] = options->on_at_risk;
 	lock->cb[RLK_LOST] = options->on_lost;
-	*data_of(lock, RLK_LOST) = options->data;
+	*rlk_data_of(lock, RLK_LOST) = options->data;
 	lock->quorum_wait_ms = options->quorum_wait_ms;
 	rlk_lock_init(&lock->core, &client->cluster, name, &config, &lock_user);
 	*out = lock;
@@ -586,78 +513,32 @@ static const char *sort(struct redlock_resource *sorted, const struct redlock_re
 	return NULL;
 }
 
-int rlk_lock_create(struct redlock_lock **lock, struct redlock_client *client,
-		    const struct redlock_resource *resources, size_t count,
-		    const struct redlock_lock_options *given)
+int rlk_plain_create(struct redlock_lock **lock, struct redlock_client *client,
+		     const struct redlock_resource *resources, size_t count,
+		     const struct redlock_lock_options *options)
 {
 	struct redlock_resource sorted[REDLOCK_RESOURCES_MAX];
-	struct redlock_lock_options options;
-	const char *bad;
-	int status = rlk_lock_options_import(&options, given);
+	const char *bad = find_bad(count, options);
 
-	if (status != 0) {
-		return status;
-	}
-	if (options.per_thread) {
-		return rlk_error(options.error, REDLOCK_EINVAL,
-				 "per_thread: only for redlock_mutex_new(), since the locks of a "
-				 "loop belong to its thread");
-	}
-	if (resources == NULL || count == 0 || count > REDLOCK_RESOURCES_MAX) {
-		return rlk_error(options.error, REDLOCK_EINVAL, "resources: expected 1 to %d",
-				 REDLOCK_RESOURCES_MAX);
-	}
-	bad = find_bad(count, &options);
 	if (bad == NULL) {
 		bad = sort(sorted, resources, count);
 	}
 	if (bad != NULL) {
-		return rlk_error(options.error, REDLOCK_EINVAL, "%s", bad);
+		return rlk_error(options->error, REDLOCK_EINVAL, "%s", bad);
 	}
-	return create_sorted(lock, client, sorted, count, &resources[0], &options);
+	return create_sorted(lock, client, sorted, count, &resources[0], options);
 }
 
-void rlk_lock_register(struct redlock_lock *lock)
+void rlk_plain_register(struct redlock_lock *lock)
 {
 	rlk_lock_enter(&lock->core);
 	lock->client->lock_count++;
 }
 
-int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_client *client,
-			 const struct redlock_resource *resources, size_t count,
-			 const struct redlock_lock_options *options)
-{
-	struct redlock_lock_options known;
-	int status;
-
-	if (client != NULL && rlk_is_elsewhere(client)) {
-		status = rlk_lock_options_import(&known, options);
-		return status != 0 ? status : rlk_error_of_status(known.error, REDLOCK_ETHREAD);
-	}
-	status = rlk_lock_create(lock, client, resources, count, options);
-	if (status == 0) {
-		rlk_lock_register(*lock);
-	}
-	return status;
-}
-
-int redlock_lock_new(struct redlock_lock **out, struct redlock_client *client, const void *resource,
-		     size_t resource_len, const struct redlock_lock_options *options)
-{
-	const struct redlock_resource one = {resource, resource_len};
-
-	return redlock_lock_new_all(out, client, &one, 1, options);
-}
-
 /* ---- Freeing a lock -------------------------------------------------------------------------- */
 
-void redlock_lock_free(struct redlock_lock *lock)
+void rlk_plain_free(struct redlock_lock *lock)
 {
-	if (lock == NULL) {
-		return;
-	}
-	assert(!lock->core.freed && "this lock was already freed");
-	assert(!rlk_is_elsewhere(lock->client) && "from a thread other than the event loop's");
 	if (rlk_is_forked(&lock->client->process) && !lock->client->closing.disowned &&
 	    !lock->client->closing.stopped) {
 		lock->dropped = true; /* rlk_client_disown() frees it. */

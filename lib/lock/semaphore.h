@@ -1,47 +1,19 @@
-/* semaphore.h - the state of a semaphore. semaphore.c owns it; blocking/ and wasm/ use it, too. */
+/* semaphore.h - converts the types of the public semaphore.h to those of a lock. */
 #ifndef RLK_LOCK_SEMAPHORE_H
 #define RLK_LOCK_SEMAPHORE_H
 
 #include <redlock/semaphore.h>
-#include <stdatomic.h>
 
-#include "../client/lock_handle.h"
-#include "../core/slots.h"
-
-struct rlk_permit_call {
-	redlock_semaphore_cb cb; /* NULL: none is due. */
-	void *data;
-};
-
-struct redlock_semaphore {
-	struct redlock_client *client; /* There for as long as its locks are. */
-	struct redlock_allocator allocator;
-	struct rlk_permit_call acquire, extend, release, at_risk, lost, waiting;
-	bool releasing;	  /* Maybe without a callback. */
-	bool freed;	  /* The locks are gone, or about to; callbacks are due. */
-	unsigned due;	  /* Callbacks of locks. */
-	_Atomic int held; /* The slot of the permit, or -1. Read by any thread. */
-	bool canceled;	  /* The acquire was canceled, and its callback is still due. */
-	struct rlk_slots slots;
-
-	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
-	const char *resource;	     /* Behind the permits. */
-	size_t resource_len;
-	struct rlk_slot permits[];
-};
-
-/* The lock of the permit that is held, or NULL. */
-static inline struct redlock_lock *rlk_permit_lock(const struct redlock_semaphore *semaphore)
+/* struct redlock_semaphore is never defined: it is another name for the handle of a permit. */
+static inline struct redlock_lock *rlk_semaphore_lock(const struct redlock_semaphore *semaphore)
 {
-	int held = semaphore == NULL ? -1 : atomic_load(&semaphore->held);
-
-	return held < 0 ? NULL : rlk_lock_of(semaphore->permits[held].lock);
+	return (struct redlock_lock *)semaphore;
 }
 
-/* The lock whose state is reported while the semaphore waits. */
-static inline struct redlock_lock *rlk_first_slot_lock(const struct redlock_semaphore *semaphore)
-{
-	return rlk_lock_of(semaphore->permits[semaphore->slots.first].lock);
-}
+/* Validate @given, which may be NULL, and convert it to @options. Returns 0 or REDLOCK_EINVAL. */
+int rlk_semaphore_convert(struct redlock_lock_options *options, uint32_t permits,
+			  const struct redlock_semaphore_options *given);
+/* Store the callbacks of @given in a lock that has just been created with the converted options. */
+void rlk_semaphore_bind(struct redlock_lock *lock, const struct redlock_semaphore_options *given);
 
 #endif

@@ -166,7 +166,7 @@ static void on_closed(struct redlock_client *closed, int status, const void *unu
 /* All leases end at once, and are still to be dropped. */
 EXPORT(close) void rlk_close(void)
 {
-	rlk_leases_leave_kept();
+	rlk_leases_revoke_adoptions();
 	redlock_client_close(rlk_client_here, on_closed, NULL);
 }
 

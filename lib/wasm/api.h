@@ -32,8 +32,8 @@ extern struct redlock_error rlk_error_now;
 void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		const struct redlock_report *report);
 
-/* Before the client is closed: leave the leases whose keys have to stay. */
-void rlk_leases_leave_kept(void);
+/* Before the client is closed: give up unconfirmed adoptions, without deleting their keys. */
+void rlk_leases_revoke_adoptions(void);
 
 /* See loop.c. */
 uv_loop_t *rlk_loop(void);

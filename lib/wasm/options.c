@@ -63,7 +63,7 @@ static const struct member {
 	MEMBER("shared", FLAG, lock.options.shared),
 	MEMBER("unlessHeld", FLAG, lock.options.unless_held),
 	MEMBER("quorumWait", POSITIVE, lock.options.quorum_wait_ms),
-	MEMBER("permits", POSITIVE, lock.permits),
+	MEMBER("permits", POSITIVE, lock.options.permits),
 	MEMBER("onWaiting", FUNCTION, lock.on_waiting),
 };
 #define MEMBERS (sizeof members / sizeof *members)

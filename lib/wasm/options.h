@@ -13,7 +13,6 @@ struct rlk_wasm_options {
 	struct {
 		struct redlock_lock_options options;
 		uint64_t wait_ms;
-		uint32_t permits; /* 0: it is no semaphore. */
 		bool on_waiting;
 	} lock;
 };

@@ -6,9 +6,8 @@
 #include "wait_log.h"
 
 #include "../client/ports.h"
-#include "../client/report.h"
 #include "../core/list.h"
-#include "../lock/semaphore.h"
+#include "../lock/handle.h"
 #include "api.h"
 
 #define TICK_US 1000000
@@ -38,14 +37,13 @@ static bool has_withheld(const struct redlock_report *report)
 /* Returns 0 if there is nothing to report yet. */
 static int why_it_waits(const struct rlk_waiter *waiter, struct redlock_report *report)
 {
-	const struct redlock_semaphore *permit = waiter->permit;
 	uint32_t waited = ticks - waiter->since;
 	int status;
 
 	if (waited < GUARD_TICKS) {
 		return 0;
 	}
-	status = rlk_wait_why(permit != NULL ? rlk_first_slot_lock(permit) : waiter->lock, report);
+	status = rlk_lock_why(waiter->lock, report);
 	return status != REDLOCK_EINVAL && (waited >= OTHER_TICKS || has_withheld(report)) ? status
 											   : 0;
 }

@@ -65,6 +65,15 @@ describe('a program that was busy for longer than its lease is told before it go
   it('if the lock renews itself', (t) => look(t, true));
   it('after await null', (t) => look(t, true, () => null));
 
+  it('and the loss is counted, for a permit as for a lock', async (t) => {
+    const client = clientOf(t, servers);
+    const locks = await Promise.all([{}, { permits: 2 }].map((options) =>
+      client.acquire('counted', { ttl: 300, ...options })));
+    work(350);
+    await Promise.allSettled(locks.map((lock) => lock.release()));
+    assert.match(await client.metrics(), /^redlock_losses_total\S* 2$/m);
+  });
+
   it('and using() rejects', async (t) => {
     const client = clientOf(t, servers);
     await assert.rejects(client.using('using', { ttl: 300 }, () => work(400)),

@@ -76,7 +76,7 @@ class LockOptions(ctypes.Structure):
         *[("auto_renew", _bool), ("fence", _bool), ("token", _at), ("token_len", _size)],
         *[("on_at_risk", _at), ("on_lost", _at), ("data", _at), ("shared", _bool)],
         *[("on_waiting", _at), ("error", _at), ("per_thread", _bool), ("unless_held", _bool)],
-        *[("ttl_in_token", _bool), ("quorum_wait_ms", _u64)],
+        *[("ttl_in_token", _bool), ("quorum_wait_ms", _u64), ("permits", _u32), ("reserved", _u32)],
     ]
 
 

@@ -29,6 +29,9 @@ by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'ea
 needs = {
   'restart_guard_vs_sim': {'dependencies': [sim_dep, live_support_dep]},
   'subscribe': {'dependencies': [ear_dep, live_support_dep]},
+  # It also calls the private functions that the bindings use.
+  'permit_handle': {'dependencies': [redlock_deps, live_support_dep],
+    'link_whole': redlock_lib.get_static_lib(), 'include_directories': redlock_lib_inc},
   # Its getaddrinfo() stands in front of libc's.
   'resolve': {'dependencies': [live_support_dep, cc.find_library('dl', required: false)]},
   'acl': {'dependencies': live_support_dep,
@@ -45,7 +48,8 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'clos
     'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
-    'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'queue', 'queue_acl',
+    'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',
+    'queue_acl',
     'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
     'scripts_gone', 'semaphore', 'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
     'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'two_lists', 'unless_held',

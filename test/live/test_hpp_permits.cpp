@@ -100,6 +100,33 @@ START_TEST(guards_of_std_take_permits)
 }
 END_TEST
 
+START_TEST(a_lock_with_the_permits_option_explains_its_loss)
+{
+	redlock::client nodes = opened();
+	redlock::lock_options options;
+	std::string loss, thrown;
+
+	options.permits = 1;
+	options.when_lost = [&](const redlock::event &event) { loss = event.text(); };
+	{
+		redlock::unique_lock permit(nodes, "convert", options);
+
+		ck_assert_int_eq(permit.slot(), 0);
+		rig_until_everywhere("convert#0", permit.token().c_str());
+		rig_do("DEL convert#0");
+		for (int i = 0; i < 2; i++) { // The first one discovers the loss.
+			try {
+				permit.extend();
+			} catch (const redlock::error &error) {
+				thrown = error.what();
+			}
+		}
+	}
+	ck_assert(!loss.empty());
+	ck_assert_str_eq(thrown.c_str(), loss.c_str());
+}
+END_TEST
+
 int main()
 {
 	Suite *suite = suite_create("hpp permits");
@@ -108,5 +135,6 @@ int main()
 	tcase_add_test(tcase, no_more_permits_are_held_than_there_are);
 	tcase_add_test(tcase, a_permit_has_options_and_moves);
 	tcase_add_test(tcase, guards_of_std_take_permits);
+	tcase_add_test(tcase, a_lock_with_the_permits_option_explains_its_loss);
 	return rig_run(suite);
 }

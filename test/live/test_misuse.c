@@ -56,12 +56,15 @@ static void on_done(uv_async_t *done)
 	*(bool *)done->data = true;
 }
 
-RIG_TEST(functions_of_the_loop_refuse_another_thread, rig_3)
+RIG_TESTS(functions_of_the_loop_refuse_another_thread, rig_3, 0, 2)
 {
+	struct redlock_lock_options options;
 	bool done = false;
 	pthread_t thread;
 
-	elsewhere.lock = rig_lock(NAME);
+	redlock_lock_options_init(&options);
+	options.permits = (uint32_t)_i;
+	elsewhere.lock = rig_lock_with(rig.client, NAME, &options);
 	elsewhere.done.data = &done;
 	uv_async_init(&rig.loop, &elsewhere.done, on_done);
 	ck_assert_int_eq(pthread_create(&thread, NULL, call_elsewhere, NULL), 0);

@@ -152,7 +152,7 @@ check_threads()
 {
 	local dir=$checks_home/threads theme targets=() names=()
 	for theme in blocking completions drain hpp lock_names mutex mutex_new_and_free mutex_random \
-		semaphore_handle; do
+		mutex_loss permit_handle semaphore_handle; do
 		targets+=("test/live/test_live_$theme") names+=("live $theme")
 	done
 	if step "gcc with TSan" build_in "$dir" gcc "${targets[@]}" -- -Db_sanitize=thread; then

@@ -1,0 +1,507 @@
+/* permit.c - a permit of a semaphore, which is built from one plain lock for each slot.
+ *
+ * The core (core/slots.h) decides which slots to ask for. This file owns their locks, and turns the
+ * callbacks of those locks into the callbacks of the handle. */
+#include "permit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../client/client.h"
+#include "../client/loop.h"
+#include "../client/memory.h"
+#include "../client/ports.h"
+#include "../client/report.h"
+#include "../core/validity.h"
+#include "../core/votes.h"
+#include "../text/status.h"
+#include "lock.h"
+
+#define SUFFIX_MAX 3 /* "#63" */
+
+static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data);
+
+static struct rlk_permit *permit_of(const struct rlk_slot *slot)
+{
+	return RLK_CONTAINER_OF(slot->slots, struct rlk_permit, slots);
+}
+
+static void destroy(struct rlk_permit *permit)
+{
+	permit->allocator.free(permit, permit->allocator.data);
+}
+
+/* ---- Reports and callbacks of the handle ----------------------------------------------------- */
+
+/* Turn a report on @slot into one on the permit. */
+static void relabel(struct redlock_report *report, const struct rlk_slot *slot)
+{
+	report->resource = permit_of(slot)->handle.resource;
+	report->resource_len = permit_of(slot)->handle.resource_len;
+	report->slot = slot - slot->slots->slot;
+}
+
+static void relabel_wait(struct redlock_report *report, const struct rlk_slot *slot)
+{
+	relabel(report, slot);
+	report->waited_ms = rlk_until(rlk_clock_us(), slot->slots->asked_us) / 1000;
+	report->ahead = -1; /* Another slot may be free first. */
+}
+
+static void call_back(struct rlk_slot *slot, enum rlk_event event, int status,
+		      const struct redlock_report *of_slot)
+{
+	struct rlk_permit *permit = permit_of(slot);
+	struct redlock_lock *lock = &permit->handle;
+	struct redlock_report report = *of_slot;
+	redlock_lock_cb cb = lock->cb[event];
+
+	relabel(&report, slot);
+	if (event != RLK_AT_RISK && event != RLK_LOST) {
+		lock->cb[event] = NULL; /* First: the callback may begin the next operation. */
+	}
+	if (cb != NULL) {
+		cb(lock, permit->freed ? REDLOCK_ECANCELED : status, &report,
+		   *rlk_data_of(lock, event));
+	}
+}
+
+/* An acquire waits for several slots, and reports the state of this one. NULL if there is none. */
+static struct rlk_slot *first_asked(const struct rlk_slots *slots)
+{
+	unsigned i;
+
+	for (i = 0; i < slots->tried; i++) {
+		struct rlk_slot *slot = &slots->slot[(slots->first + i) % slots->count];
+
+		if (slot->state == RLK_SLOT_ASKED && rlk_lock_wants(slot->lock)) {
+			return slot;
+		}
+	}
+	return NULL;
+}
+
+int rlk_permit_why(struct redlock_lock *lock, struct redlock_report *report)
+{
+	const struct rlk_slot *slot = first_asked(&rlk_permit_of(lock)->slots);
+	int status = slot == NULL ? REDLOCK_EINVAL : rlk_wait_why(rlk_lock_of(slot->lock), report);
+
+	if (status != REDLOCK_EINVAL) {
+		relabel_wait(report, slot);
+	}
+	return status;
+}
+
+/* ---- What the core asks for ------------------------------------------------------------------ */
+
+static int acquire_slot(struct rlk_slot *slot, uint64_t wait_ms)
+{
+	int status = rlk_plain_acquire(rlk_lock_of(slot->lock), wait_ms, on_acquired, slot);
+
+	permit_of(slot)->due += status == 0;
+	return status;
+}
+
+static void cancel_slot(struct rlk_slot *slot)
+{
+	const struct rlk_permit *permit = permit_of(slot);
+
+	if (!permit->freed && !rlk_is_forked(&permit->handle.client->process)) {
+		(void)rlk_plain_cancel(rlk_lock_of(slot->lock));
+	}
+}
+
+/* Complete the acquire, with the votes on @slot as the report. */
+static void end_acquire(struct rlk_slot *slot, int status)
+{
+	struct rlk_permit *permit = permit_of(slot);
+	struct redlock_report report;
+
+	if (status == 0) {
+		atomic_store(&permit->held, (int)(slot - permit->slots.slot));
+	}
+	permit->stop.status = permit->refusal.status = 0;
+	rlk_report(rlk_lock_of(slot->lock), &report);
+	report.attempts = permit->slots.attempts;
+	report.waited_ms = rlk_until(rlk_clock_us(), permit->slots.asked_us) / 1000;
+	call_back(slot, RLK_ACQUIRED, status, &report);
+}
+
+static const struct rlk_slots_user slots_user = {acquire_slot, cancel_slot, end_acquire};
+
+/* ---- Callbacks of the slots' locks ----------------------------------------------------------- */
+
+/* The last call in each callback of a slot's lock. It may free the permit. */
+static void end_callback(struct rlk_slot *slot)
+{
+	struct rlk_permit *permit = permit_of(slot);
+
+	if (permit->stop.status != 0) {
+		end_acquire(permit->stop.slot != NULL ? permit->stop.slot : slot,
+			    permit->stop.status);
+	}
+	permit->due--;
+	if (permit->freed && permit->due == 0) {
+		destroy(permit);
+	}
+}
+
+static void on_unwanted_released(struct redlock_lock *lock, int status,
+				 const struct redlock_report *report, void *data)
+{
+	(void)lock, (void)status, (void)report;
+	rlk_slot_vacated(data);
+	end_callback(data);
+}
+
+static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	struct rlk_slot *slot = data;
+
+	(void)report;
+	if (slot->state == RLK_SLOT_ASKED) {
+		permit_of(slot)->refusal = (struct rlk_slot_error){status, slot};
+	}
+	if (!rlk_slot_answered(slot, status)) {
+		if (rlk_plain_release(lock, on_unwanted_released, slot) != 0) {
+			return; /* Lost since it was granted: on_lost() does the rest. */
+		}
+		permit_of(slot)->due++;
+	}
+	end_callback(slot);
+}
+
+static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
+{
+	struct rlk_slot *slot = data;
+
+	(void)lock;
+	if (slot->state == RLK_SLOT_HELD) {
+		permit_of(slot)->due++; /* This callback. */
+		call_back(slot, RLK_AT_RISK, status, report);
+		end_callback(slot);
+	}
+}
+
+static void on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
+{
+	struct rlk_slot *slot = data;
+	struct rlk_permit *permit = permit_of(slot);
+	struct redlock_report of_permit = *report;
+
+	(void)lock;
+	if (slot == first_asked(slot->slots)) {
+		relabel_wait(&of_permit, slot);
+		/* This may free the permit. */
+		permit->on_waiting(&permit->handle, status, &of_permit,
+				   *rlk_data_of(&permit->handle, RLK_LOST));
+	}
+}
+
+static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		    void *data)
+{
+	struct rlk_slot *slot = data;
+	struct rlk_permit *permit = permit_of(slot);
+	bool held = slot->state == RLK_SLOT_HELD; /* Otherwise it was about to be released. */
+
+	rlk_slot_vacated(slot);
+	if (held) {
+		permit->due++; /* This callback. */
+		permit->lost = lock;
+		atomic_store(&permit->held, -1);
+		call_back(slot, RLK_LOST, status, report);
+	}
+	end_callback(slot);
+}
+
+static void on_extended(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	(void)lock;
+	call_back(data, RLK_EXTENDED, status, report);
+	end_callback(data);
+}
+
+static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	(void)lock;
+	rlk_slot_vacated(data);
+	permit_of(data)->releasing = false;
+	call_back(data, RLK_RELEASED, status, report);
+	end_callback(data);
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static struct rlk_slot *held_slot(const struct rlk_permit *permit)
+{
+	int held = atomic_load(&permit->held);
+
+	return held < 0 ? NULL : &permit->slots.slot[held];
+}
+
+/* Returns why no operation can start now, or 0. */
+static int refusal(const struct redlock_lock *lock)
+{
+	int status = rlk_client_refusal(lock->client);
+
+	if (status == 0 && (lock->cb[RLK_ACQUIRED] != NULL || rlk_permit_of(lock)->releasing)) {
+		return REDLOCK_EBUSY;
+	}
+	return status;
+}
+
+static void begin(struct redlock_lock *lock, enum rlk_event operation, redlock_lock_cb cb,
+		  void *data)
+{
+	lock->cb[operation] = cb;
+	*rlk_data_of(lock, operation) = data;
+}
+
+/* Delete the keys that remain of a lost lease. */
+static void release_remains(struct rlk_permit *permit)
+{
+	if (permit->lost != NULL) {
+		(void)rlk_plain_release(permit->lost, NULL, NULL);
+		permit->lost = NULL;
+	}
+}
+
+int rlk_permit_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb, void *data)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+	int status = refusal(lock);
+
+	if (status != 0) {
+		return status;
+	}
+	if (held_slot(permit) != NULL || lock->cb[RLK_EXTENDED] != NULL) {
+		return REDLOCK_EBUSY;
+	}
+	release_remains(permit);
+	status = rlk_slots_acquire(&permit->slots, wait_ms);
+	if (status == 0) {
+		begin(lock, RLK_ACQUIRED, cb, data);
+	}
+	return status;
+}
+
+int rlk_permit_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+	struct rlk_slot *slot = held_slot(permit);
+	int status = refusal(lock);
+
+	if (status == 0) {
+		status = slot == NULL
+				 ? REDLOCK_EEXPIRED
+				 : rlk_plain_extend(rlk_lock_of(slot->lock), on_extended, slot);
+	}
+	if (status == 0) {
+		permit->due++;
+		begin(lock, RLK_EXTENDED, cb, data);
+	}
+	return status;
+}
+
+int rlk_permit_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+	struct rlk_slot *slot = held_slot(permit);
+	int status = refusal(lock);
+
+	if (status == 0) {
+		release_remains(permit);
+		status = slot == NULL
+				 ? REDLOCK_EEXPIRED
+				 : rlk_plain_release(rlk_lock_of(slot->lock), on_released, slot);
+	}
+	if (status == 0) {
+		atomic_store(&permit->held, -1);
+		slot->state = RLK_SLOT_LEAVING;
+		permit->releasing = true;
+		permit->due++;
+		begin(lock, RLK_RELEASED, cb, data);
+	}
+	return status;
+}
+
+/* The next callback of a slot completes the acquire with @status. The report is on @witness or, if
+ * that is NULL, on the slot of that callback. */
+static void stop_acquire(struct rlk_permit *permit, int status, struct rlk_slot *witness)
+{
+	rlk_slots_cancel(&permit->slots);
+	permit->refusal.status = 0;
+	permit->stop = (struct rlk_slot_error){status, witness};
+}
+
+int rlk_permit_cancel(struct redlock_lock *lock)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+	const struct rlk_slot *slot = held_slot(permit);
+
+	if (slot != NULL) {
+		return rlk_plain_cancel(rlk_lock_of(slot->lock));
+	}
+	if (lock->cb[RLK_ACQUIRED] == NULL || permit->stop.status == REDLOCK_ECANCELED) {
+		return REDLOCK_EINVAL;
+	}
+	stop_acquire(permit, REDLOCK_ECANCELED, NULL);
+	return 0;
+}
+
+bool rlk_permit_time_out(struct redlock_lock *lock)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+	struct rlk_slot *slot = first_asked(&permit->slots);
+	struct rlk_slot_error why = permit->refusal;
+
+	/* Prefer a slot that is still waiting, unless it has had no answer yet, or the wait has
+	 * already timed out for another slot. */
+	if (slot != NULL && why.status != REDLOCK_ETIMEDOUT &&
+	    (why.status == 0 || rlk_votes_why_waiting(slot->lock) != 0)) {
+		why.status = rlk_plain_timeout_status(rlk_lock_of(slot->lock));
+		why.slot = slot;
+	}
+	/* Only a complete first pass shows that all permits are held. */
+	if (permit->slots.in_queue &&
+	    (why.status == REDLOCK_EHELD || why.status == REDLOCK_ETIMEDOUT)) {
+		why.status = REDLOCK_ETIMEDOUT;
+	} else if (why.status != REDLOCK_ENOQUORUM) {
+		return false;
+	}
+	if (rlk_lock_wants(why.slot->lock)) {
+		rlk_lock_end(why.slot->lock, why.status);
+	}
+	stop_acquire(permit, why.status, why.slot);
+	return true;
+}
+
+/* ---- Creating and freeing a permit ----------------------------------------------------------- */
+
+static void for_each_lock(const struct rlk_permit *permit, void (*act)(struct redlock_lock *))
+{
+	unsigned i;
+
+	for (i = 0; i < permit->slots.count && permit->slots.slot[i].lock != NULL; i++) {
+		act(rlk_lock_of(permit->slots.slot[i].lock));
+	}
+}
+
+void rlk_permit_register(struct redlock_lock *lock)
+{
+	for_each_lock(rlk_permit_of(lock), rlk_plain_register);
+}
+
+void rlk_permit_discard(struct redlock_lock *lock)
+{
+	for_each_lock(rlk_permit_of(lock), rlk_plain_discard);
+	destroy(rlk_permit_of(lock));
+}
+
+void rlk_permit_free(struct redlock_lock *lock)
+{
+	struct rlk_permit *permit = rlk_permit_of(lock);
+
+	permit->freed = true;
+	if (lock->cb[RLK_ACQUIRED] != NULL) {
+		stop_acquire(permit, REDLOCK_ECANCELED, NULL);
+	}
+	for_each_lock(permit, rlk_plain_free);
+	if (permit->due == 0) {
+		destroy(permit);
+	}
+}
+
+/* @name is the name of the permit, with room for a suffix. */
+static int create_locks(struct rlk_permit *permit, char *name,
+			const struct redlock_lock_options *given)
+{
+	struct redlock_lock_options options = *given;
+	size_t len = permit->handle.resource_len;
+	int status = 0;
+	unsigned i;
+
+	options.on_at_risk = on_at_risk;
+	options.on_lost = on_lost;
+	options.on_waiting = given->on_waiting != NULL ? on_waiting : NULL;
+	for (i = 0; i < permit->slots.count && status == 0; i++) {
+		int suffix_len = snprintf(name + len, SUFFIX_MAX + 1, "#%u", i);
+		const struct redlock_resource resource = {name, len + (size_t)suffix_len};
+		struct redlock_lock *lock;
+
+		options.data = &permit->slots.slot[i];
+		status = rlk_plain_create(&lock, permit->handle.client, &resource, 1, &options);
+		permit->slots.slot[i].lock = status == 0 ? &lock->core : NULL;
+	}
+	name[len] = '\0';
+	return status;
+}
+
+int rlk_permits_check(uint32_t permits, struct redlock_error *error)
+{
+	if (permits == 0 || permits > REDLOCK_PERMITS_MAX) {
+		return rlk_error(error, REDLOCK_EINVAL, "permits: expected 1 to %d, got %" PRIu32,
+				 REDLOCK_PERMITS_MAX, permits);
+	}
+	return 0;
+}
+
+static int check(size_t name_len, size_t count, const struct redlock_lock_options *options)
+{
+	if (count != 1 || options->token != NULL || options->shared || options->unless_held) {
+		return rlk_error(options->error, REDLOCK_EINVAL,
+				 "permits: for one name, without token, shared and unless_held");
+	}
+	if (name_len == 0 || name_len > RLK_RESOURCE_MAX - SUFFIX_MAX) {
+		return rlk_error(options->error, REDLOCK_EINVAL,
+				 "resource: expected 1 to %d bytes, got %zu",
+				 RLK_RESOURCE_MAX - SUFFIX_MAX, name_len);
+	}
+	return rlk_permits_check(options->permits, options->error);
+}
+
+int rlk_permit_create(struct redlock_lock **lock, struct redlock_client *client,
+		      const struct redlock_resource *resources, size_t count,
+		      const struct redlock_lock_options *options)
+{
+	size_t len = resources->bytes == NULL ? 0 : rlk_name_len(resources->bytes, resources->len);
+	size_t size = sizeof(struct rlk_permit) + options->permits * sizeof(struct rlk_slot);
+	struct rlk_permit *permit;
+	int status = check(len, count, options);
+
+	if (status != 0) {
+		return status;
+	}
+	permit = rlk_calloc(client, size + len + SUFFIX_MAX + 1);
+	if (permit == NULL) {
+		return rlk_error_of_status(options->error, REDLOCK_ENOMEM);
+	}
+	permit->allocator = client->allocator;
+	rlk_slots_init(&permit->slots, &client->cluster, &slots_user,
+		       (struct rlk_slot *)(permit + 1), options->permits);
+	atomic_init(&permit->held, -1);
+	permit->on_waiting = options->on_waiting;
+	permit->handle.is_permit = true;
+	permit->handle.client = client;
+	/* NOLINTNEXTLINE(*NonNullParamChecker): check() fails if the name is NULL. */
+	permit->handle.resource = memcpy((char *)permit + size, resources->bytes, len);
+	permit->handle.resource_len = len;
+	permit->handle.cb[RLK_AT_RISK] = options->on_at_risk;
+	permit->handle.cb[RLK_LOST] = options->on_lost;
+	*rlk_data_of(&permit->handle, RLK_LOST) = options->data;
+	status = create_locks(permit, (char *)permit + size, options);
+	if (status != 0) {
+		rlk_permit_discard(&permit->handle);
+		return status;
+	}
+	*lock = &permit->handle;
+	return 0;
+}
