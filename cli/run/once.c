@@ -120,7 +120,7 @@ void once_on_waiting(struct run *run, int status, const struct redlock_report *r
 		return;
 	}
 	outcome_set(&run->trouble, status == REDLOCK_EHELD ? REDLOCK_ETIMEDOUT : status, report);
-	lock_or_permit_cancel(&run->lease);
+	redlock_cancel(run->lock);
 }
 
 void once_end_wait(struct run *run)
@@ -146,7 +146,7 @@ void once_judge(struct run *run)
 bool once_acquire_again(struct run *run, uint64_t wait_ms)
 {
 	struct outcome outcome = {0};
-	if (lock_or_permit_acquire(&run->lease, wait_ms, &outcome) != 0) {
+	if (redlock_acquire(run->lock, wait_ms, outcome_on_done, &outcome) != 0) {
 		return false;
 	}
 	out_detail(run->name, "the lease %s: acquiring the lock again", run_how_lost(run));
@@ -174,10 +174,10 @@ static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
 	options.ttl_ms = ttl_ms;
 	options.token = token;
 	options.token_len = strlen(token);
-	lock_or_permit_free(&run->lease);
-	run->lease.lock = NULL;
-	if (session_lock(&run->session, run->args, &options, &run->lease.lock) != 0 ||
-	    redlock_extend(run->lease.lock, outcome_on_done, &outcome) != 0) {
+	redlock_lock_free(run->lock);
+	run->lock = NULL;
+	if (session_lock(&run->session, run->args, &options, &run->lock) != 0 ||
+	    redlock_extend(run->lock, outcome_on_done, &outcome) != 0) {
 		return 0;
 	}
 	session_run(&run->session, &outcome.done);
@@ -187,10 +187,10 @@ static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
 void once_leave(struct run *run, uint32_t ttl_ms)
 {
 	char token[REDLOCK_TOKEN_MAX + 1];
-	const char *own = lock_or_permit_token(&run->lease);
-	uint64_t left_ms = lock_or_permit_validity_ms(&run->lease);
+	const char *own = redlock_lock_token(run->lock, NULL);
+	uint64_t left_ms = redlock_lock_validity_ms(run->lock);
 	snprintf(token, sizeof token, "%s", own != NULL ? own : "");
-	if (redlock_leave(run->lease.lock) != 0) {
+	if (redlock_leave(run->lock) != 0) {
 		return;
 	}
 	run->left = true;

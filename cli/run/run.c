@@ -225,7 +225,7 @@ static void order_times(struct run *run, struct order *order, uint64_t now_ms, u
 static void start(struct run *run, uint64_t now_ms, uint64_t validity_ms)
 {
 	struct order order = {.kind = ORDER_START, .fence = run->fence, .slot = run->slot};
-	const char *token = lock_or_permit_token(&run->lease);
+	const char *token = redlock_lock_token(run->lock, NULL);
 	if (token == NULL) {
 		return;
 	}
@@ -258,7 +258,7 @@ static void lose(struct run *run)
 static void check_lease(struct run *run)
 {
 	uint64_t now_ms = clock_ms();
-	uint64_t validity_ms = lock_or_permit_validity_ms(&run->lease);
+	uint64_t validity_ms = redlock_lock_validity_ms(run->lock);
 	uint64_t kill_at_ms = deadlines_kill_at_ms(&run->deadlines, now_ms, validity_ms);
 	if (run->over) {
 		return;
@@ -275,10 +275,11 @@ static void check_lease(struct run *run)
 	arm(run, on_check_timer, deadlines_pause_ms(&run->deadlines, validity_ms));
 }
 
-static void on_at_risk(int status, const struct redlock_report *report, void *data)
+static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
 {
 	struct run *run = data;
-	(void)status;
+	(void)lock, (void)status;
 	/* The guardian's deadline is the same, and its news may have come first. */
 	if (!run->over || run->stopped_for_lease) {
 		outcome_keep_nodes(&run->outcome, report);
@@ -292,9 +293,11 @@ static void on_at_risk(int status, const struct redlock_report *report, void *da
 	control_wake(&run->control);
 }
 
-static void on_lost(int status, const struct redlock_report *report, void *data)
+static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		    void *data)
 {
 	struct run *run = data;
+	(void)lock;
 	run->outcome.status = status;
 	outcome_keep_nodes(&run->outcome, report);
 	lose(run);
@@ -326,7 +329,7 @@ static void pass_on(struct run *run, int signum)
 	if (run->signum == 0) {
 		run->signum = signum;
 	}
-	if (lock_or_permit_cancel(&run->lease) != 0) {
+	if (redlock_cancel(run->lock) != 0) {
 		end(run);
 	}
 }
@@ -386,7 +389,7 @@ static void on_news(struct control *control, const struct news *news, void *data
 	(void)control;
 	if (news == NULL) {
 		run->guardian_died = true;
-		lock_or_permit_cancel(&run->lease);
+		redlock_cancel(run->lock);
 		end(run);
 		return;
 	}
@@ -502,23 +505,42 @@ static void hold_lock(struct run *run)
 /* ---- Acquiring and releasing ----------------------------------------------------------------- */
 
 /* --once may give up the first wait; it does not when it acquires the lock again. */
-static void on_waiting(int status, const struct redlock_report *report, void *data)
+static void on_waiting(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
 {
 	struct run *run = data;
-	progress_on_waiting(NULL, status, report, &run->progress);
+	progress_on_waiting(lock, status, report, &run->progress);
 	if (run->args->run.once_ms > 0 && !run->finished) {
 		once_on_waiting(run, status, report);
 	}
 }
 
+static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			void *data)
+{
+	struct run *run = data;
+	run->slot = status == 0 ? (int)report->slot : -1;
+	outcome_on_done(lock, status, report, &run->outcome);
+}
+
 static int open_lease(struct run *run)
 {
-	run->lease.on_at_risk = on_at_risk;
-	run->lease.on_lost = on_lost;
-	run->lease.on_waiting = on_waiting;
-	run->lease.data = run;
-	return lock_or_permit_open(&run->lease, &run->session, run->args,
-				   run->deadlines.at_risk_ms);
+	const struct args *args = run->args;
+	struct redlock_lock_options options;
+	redlock_lock_options_init(&options);
+	options.ttl_ms = args->client.ttl_ms;
+	options.at_risk_ms = run->deadlines.at_risk_ms;
+	options.auto_renew = true;
+	options.fence = args->run.fence;
+	options.shared = args->run.shared;
+	options.permits = args->permits;
+	options.unless_held = args->run.once_ms > 0;
+	options.quorum_wait_ms = args->wait.quorum_ms;
+	options.on_at_risk = on_at_risk;
+	options.on_lost = on_lost;
+	options.on_waiting = on_waiting;
+	options.data = run;
+	return session_lock(&run->session, args, &options, &run->lock);
 }
 
 static int watch(struct run *run)
@@ -560,7 +582,7 @@ static bool acquire(struct run *run)
 {
 	progress_begin(&run->progress, &run->explain);
 	once_begin(&run->once, run->args->client.max_ttl_ms);
-	int status = lock_or_permit_acquire(&run->lease, args_wait_ms(run->args), &run->outcome);
+	int status = redlock_acquire(run->lock, args_wait_ms(run->args), on_acquired, run);
 	if (status != 0) {
 		outcome_set(&run->outcome, status, NULL);
 	}
@@ -577,7 +599,7 @@ static bool acquire(struct run *run)
 static void release(struct run *run)
 {
 	struct outcome released = {0};
-	if (lock_or_permit_release(&run->lease, &released) != 0) {
+	if (redlock_release(run->lock, outcome_on_done, &released) != 0) {
 		return;
 	}
 	session_run(&run->session, &released.done);
@@ -629,7 +651,7 @@ static bool is_broken_off(const struct run *run)
 static void describe_end_of_hold(const struct run *run, char *text, size_t size)
 {
 	const char *why = run->guardian_died ? GUARDIAN_KILLED : "lock lost";
-	uint64_t left_ms = lock_or_permit_validity_ms(&run->lease);
+	uint64_t left_ms = redlock_lock_validity_ms(run->lock);
 	if (left_ms > 0) {
 		snprintf(text, size, "%s: another client may have the lock in %" PRIu64 " ms", why,
 			 left_ms);
@@ -768,7 +790,6 @@ static int under_lock(struct run *run)
 	code = watch(run);
 	if (code == 0 && acquire(run)) {
 		run->fence = run->outcome.fence;
-		run->slot = lock_or_permit_slot(&run->lease);
 		session_show_warnings(&run->session);
 		hold_lock(run);
 		if (run->control.goes_on && !run->lost) {
@@ -782,7 +803,7 @@ static int under_lock(struct run *run)
 		release(run);
 	}
 	unwatch(run);
-	lock_or_permit_free(&run->lease);
+	redlock_lock_free(run->lock);
 	return code;
 }
 

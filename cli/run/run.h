@@ -11,7 +11,6 @@
 #include "../guardian/guardian.h"
 
 #include <redlock/redlock.h>
-#include <redlock/semaphore.h>
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -53,36 +52,6 @@ uint64_t deadlines_term_at_ms(const struct deadlines *deadlines, uint64_t now_ms
 
 /* Pause until the lease should be looked at again. */
 uint64_t deadlines_pause_ms(const struct deadlines *deadlines, uint64_t validity_ms);
-
-/* ---- A lock, or one permit of several -------------------------------------------------------- */
-
-/* An event of the lease, as in a redlock_lock_cb. */
-typedef void (*lock_or_permit_cb)(int status, const struct redlock_report *report, void *data);
-
-struct lock_or_permit {
-	struct redlock_lock *lock;	     /* NULL with --permits. */
-	struct redlock_semaphore *semaphore; /* NULL without --permits. */
-	lock_or_permit_cb on_at_risk;
-	lock_or_permit_cb on_lost;
-	lock_or_permit_cb on_waiting;
-	void *data;
-};
-
-/* Make the lock or semaphore for @args->operands[0], renewed until it is released; the callbacks
- * are set already. Says what is wrong. 0 or an exit code. */
-int lock_or_permit_open(struct lock_or_permit *lease, struct session *session,
-			const struct args *args, uint32_t at_risk_ms);
-void lock_or_permit_free(struct lock_or_permit *lease);
-
-/* As redlock_acquire() and its neighbours; the result is stored in @outcome. */
-int lock_or_permit_acquire(struct lock_or_permit *lease, uint64_t wait_ms, struct outcome *outcome);
-int lock_or_permit_release(struct lock_or_permit *lease, struct outcome *outcome);
-int lock_or_permit_cancel(struct lock_or_permit *lease);
-
-uint64_t lock_or_permit_validity_ms(const struct lock_or_permit *lease);
-const char *lock_or_permit_token(const struct lock_or_permit *lease);
-/* Which permit; -1 without --permits. */
-int lock_or_permit_slot(const struct lock_or_permit *lease);
 
 /* ---- --once ---------------------------------------------------------------------------------- */
 
@@ -181,7 +150,7 @@ struct run {
 	struct metrics metrics;
 	struct reload reload;
 	uv_timer_t timer;
-	struct lock_or_permit lease;
+	struct redlock_lock *lock;
 	struct outcome outcome; /* Of the acquire; of the loss if there was one. */
 	struct explain explain;
 	struct progress progress;
