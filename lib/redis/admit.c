@@ -53,7 +53,7 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 
 	rlk_server_error_of_script(link, &why, reply, RLK_SCRIPTS);
 	rlk_rights_missing(named, reply->str, RLK_SCRIPTS);
-	if (named[0] == '\0' && strstr(reply->str, "can't run this command") != NULL) {
+	if (named[0] == '\0' && rlk_reply_denied(reply->str) == RLK_DENIED_COMMAND) {
 		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_NOPERM,
 				   RLK_PHRASE_LACKS "%s: %.*s", rights, (int)(sizeof why.text - 64),
 				   why.text);
@@ -188,11 +188,22 @@ static void on_looked(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
+/* The number of bytes that precede the name in a key. The format has exactly one %s. */
+static size_t prefix_len(const char *format)
+{
+	size_t len = 0;
+
+	for (; format[0] != '%' || format[1] != 's'; len++) {
+		format += format[0] == '%' ? 2 : 1;
+	}
+	return len;
+}
+
 static void look(struct rlk_link *link, const char *cursor)
 {
 	struct rlk_cluster *cluster = link->all->cluster;
-	const char *key = link->all->incarnation_key, *name = strstr(key, INCARNATION);
-	size_t before = (size_t)(name - key);
+	size_t before = prefix_len(link->all->others.key_format);
+	const char *key = link->all->incarnation_key, *name = key + before;
 	const char *find_locks = rlk_scripts[RLK_SCRIPT_FIND_LOCKS].text;
 	const char *argv[] = {"EVAL", find_locks, "0", cursor, key, name + strlen(INCARNATION)};
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};

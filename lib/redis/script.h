@@ -31,6 +31,11 @@ enum rlk_script_id {
 struct rlk_script {
 	const char *text;
 	const char *sha1; /* 40 hex digits: what EVALSHA names it by. */
+	/* For each line, counted from 1: the permissions whose lack would end the script there,
+	 * such as
+	 * "+pttl or +pexpire", or NULL. */
+	const char *const *permissions;
+	unsigned permission_count;
 };
 
 extern const struct rlk_script rlk_scripts[RLK_SCRIPTS];

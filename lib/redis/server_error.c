@@ -131,21 +131,20 @@ void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const 
  *
  * Servers say it in different ways. They name a command that was sent directly. They name a command
  * inside a script since Redis 7.2; older ones give the line of the script, and the commands of that
- * line are looked up in its text. They do not say which key or channel was refused. */
+ * line are looked up in a table. They do not say which key or channel was refused. */
 
 /* "+" and the name, in lower case, whatever the locale. */
-static size_t add_command(char *out, size_t n, const char *name, size_t len)
+static void write_command(char *out, const char *name, size_t len)
 {
-	size_t i;
+	size_t i, n = 0;
 
-	n += (size_t)snprintf(out + n, RLK_RIGHTS_MAX - n, "%s+", n > 0 ? " or " : "");
+	out[n++] = '+';
 	for (i = 0; i < len && n + 1 < RLK_RIGHTS_MAX; i++) {
 		int c = name[i] > ' ' && name[i] <= '~' ? name[i] : '?';
 
 		out[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
 	}
 	out[n] = '\0';
-	return n;
 }
 
 /* "... to run the 'config|get' command". */
@@ -159,7 +158,7 @@ static bool name_command(char *out, const char *text)
 	if (to == NULL || to == from || to - from > 32) {
 		return false;
 	}
-	add_command(out, 0, from, (size_t)(to - from));
+	write_command(out, from, (size_t)(to - from));
 	/* Redis 6 does not name the subcommand, and "+config" would allow CONFIG SET too. */
 	if (strcmp(out, "+config") == 0) {
 		snprintf(out, RLK_RIGHTS_MAX, "+config|get");
@@ -182,44 +181,15 @@ static bool is_listed(const char *list, const char *right)
 	return false;
 }
 
-/* Name the commands that one line of a script runs by call('X'. Those of pcall() are left out,
- * since their refusal does not end the script. */
-static void name_calls(char *out, const char *line, size_t len)
-{
-	static const char before[] = "call('";
-	const char *end = line + len, *from = line + 1, *to;
-	char right[RLK_RIGHTS_MAX];
-	size_t n = 0;
-
-	while (len > 0 && (from = strstr(from, before)) != NULL && from < end) {
-		from += sizeof before - 1;
-		to = strchr(from, '\'');
-		if (to == NULL || to > end || to - from > 32 || n + 48 > RLK_RIGHTS_MAX) {
-			return;
-		}
-		add_command(right, 0, from, (size_t)(to - from));
-		if (from[-1 - (ptrdiff_t)strlen(before)] != 'p' && !is_listed(out, right)) {
-			n = add_command(out, n, from, (size_t)(to - from));
-		}
-	}
-}
-
 /* "... script: <sha1>, on @user_script:7." */
-static void name_line(char *out, const char *text, const char *script)
+static void name_line(char *out, const char *text, const struct rlk_script *script)
 {
 	static const char before[] = "user_script:";
 	const char *at = strstr(text, before);
 	unsigned long line = at == NULL ? 0 : strtoul(at + sizeof before - 1, NULL, 10);
 
-	if (line == 0) {
-		return;
-	}
-	while (--line > 0 && script != NULL) {
-		script = strchr(script, '\n');
-		script = script == NULL ? NULL : script + 1;
-	}
-	if (script != NULL) {
-		name_calls(out, script, strcspn(script, "\n"));
+	if (line < script->permission_count && script->permissions[line] != NULL) {
+		snprintf(out, RLK_RIGHTS_MAX, "%s", script->permissions[line]);
 	}
 }
 
@@ -234,7 +204,7 @@ void rlk_rights_missing(char out[RLK_RIGHTS_MAX], const char *text, enum rlk_scr
 		snprintf(out, RLK_RIGHTS_MAX, "~");
 	} else if (denied == RLK_DENIED_COMMAND && !name_command(out, text) &&
 		   script != RLK_SCRIPTS) {
-		name_line(out, text, rlk_scripts[script].text);
+		name_line(out, text, &rlk_scripts[script]);
 	}
 }
 
