@@ -149,17 +149,18 @@ RIG_TEST(that_a_slot_has_no_quorum_is_not_hidden_by_another_that_is_taken, rig_3
 
 /* ---- Waiting --------------------------------------------------------------------------------- */
 
-/* In the queue of each slot, on each node. */
+/* In the queue of each slot, on a majority. A permit that was acquired right after a release may
+ * have no key on the slowest node, which then has no queue. */
 static bool waits_in_the_queues(void *data)
 {
+	long long first = 0, second = 0;
+
 	(void)data;
 	for (size_t i = 0; i < rig.servers.count; i++) {
-		if (server_number(&rig.servers.at[i], "EXISTS " NAME "#0:line " NAME "#1:line") !=
-		    2) {
-			return false;
-		}
+		first += server_number(&rig.servers.at[i], "EXISTS " NAME "#0:line");
+		second += server_number(&rig.servers.at[i], "EXISTS " NAME "#1:line");
 	}
-	return true;
+	return first >= 2 && second >= 2;
 }
 
 RIG_TEST(whichever_permit_is_released_one_that_waits_in_another_client_is_notified, rig_3)
