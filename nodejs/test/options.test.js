@@ -28,6 +28,7 @@ describe('all options', () => {
       auto_renew: 'renew',
       on_at_risk: 'signal',
       on_lost: 'signal',
+      on_warning: 'the package emits a RedlockWarning',
       per_thread: 'JavaScript has no threads that share a lock',
       ttl_in_token: 'a process that adopts a lock says ttl',
     };
