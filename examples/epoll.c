@@ -39,11 +39,13 @@ static void finish(struct program *program, int exit_code)
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data)
 {
+	struct redlock_error why;
+
 	(void)lock;
 	if (status == REDLOCK_OK) {
 		printf("acquired for %llu ms\n", (unsigned long long)report->validity_ms);
 	} else {
-		fprintf(stderr, "not acquired: %s\n", redlock_strerror(status));
+		fprintf(stderr, "not acquired: %s\n", redlock_report_text(report, status, &why));
 		finish(data, EXIT_FAILURE);
 	}
 }
@@ -52,8 +54,10 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 static void on_lost(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
-	(void)lock, (void)report;
-	fprintf(stderr, "lock lost: %s\n", redlock_strerror(status));
+	struct redlock_error why;
+
+	(void)lock;
+	fprintf(stderr, "lock lost: %s\n", redlock_report_text(report, status, &why));
 	finish(data, 79);
 }
 

@@ -2,7 +2,6 @@ package redlock
 
 import (
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -51,7 +50,7 @@ func (e *engine) Xlist(servers, needed, agreed int32) {
 	e.lists = append(e.lists, ServerList{int(servers), int(needed), int(agreed)})
 }
 
-func (e *engine) Xnotify(number, kind, status, why int32) {
+func (e *engine) Xnotify(number, kind, status, why, details int32) {
 	if kind == warning {
 		e.warnings.log(e.text(why))
 		return
@@ -59,8 +58,8 @@ func (e *engine) Xnotify(number, kind, status, why int32) {
 	is := event{number: uint32(number), kind: kind, isReply: kind == drained || kind == changed}
 	if why != 0 {
 		is.why = &Error{Words: e.message(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
-		if is.why.cause == errCanceled && kind <= released {
-			is.why.details = strings.TrimPrefix(is.why.Words, e.text(e.module.XstatusText(status)))
+		if details != 0 {
+			is.why.details = e.message(details)
 		}
 		e.answers, e.lists = nil, nil
 	}

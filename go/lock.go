@@ -47,6 +47,9 @@ const noLimit = -1
 // errReleased gets the name of a lock only if the program is to see it: see named.
 var errReleased = &Error{Words: "already released", cause: ErrExpired}
 
+// errOverdue is for a lease that has expired by the clock before the library has had a chance to report that.
+var errOverdue = &Error{Words: "the lease has expired while this process was paused or busy", cause: ErrExpired}
+
 // newLock copies its arguments, which the program may change later.
 func newLock(e *engine, names []string, options *Options) *Lock {
 	lock := &Lock{engine: e, first: opAcquire, limit: noLimit, permit: -1, renew: e.options.Renew, fenced: e.options.Fence}
@@ -173,7 +176,7 @@ func (lock *Lock) loss() *Error {
 	case lock.engine.closing.Load():
 		return lock.failure(errorOf(ErrClosed))
 	}
-	return lock.failure(errorOf(ErrExpired)) // The library has not said so yet.
+	return lock.failure(errOverdue)
 }
 
 // wait returns how the operation has ended.

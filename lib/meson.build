@@ -16,7 +16,7 @@ redlock_text_sources = files(
 redlock_sources = redlock_text_sources + files(
   'lock/handle.c', 'lock/lock.c', 'lock/permit.c', 'lock/semaphore.c',
   'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
-  'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
+  'client/causes.c', 'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
   'client/error_from_text.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
   'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',
   'client/set_nodes.c', 'client/short_ttl.c', 'client/stats.c', 'client/tls_options.c',
@@ -32,10 +32,10 @@ redlock_sources = redlock_text_sources + files(
   'core/leave.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/outbid.c', 'core/parts.c', 'core/pool.c',
-  'core/reconnect.c', 'core/slots.c',
+  'core/reconnect.c', 'core/risk.c', 'core/slots.c',
   'core/steps.c', 'core/survey.c',
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
-  'text/idna.c', 'text/status.c',
+  'text/append.c', 'text/idna.c', 'text/status.c',
 )
 # The native platform. wasm/ takes its place in the WebAssembly module: see wasm/build.sh.
 redlock_system_sources = files(

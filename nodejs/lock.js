@@ -7,7 +7,7 @@ const { RedlockError, errorOf, shown } = require('./errors.js');
 const { allowListeners } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 
-const OVER = 'the lease has expired: another client may hold the lock';
+const OVER = 'the lease has expired while this process was paused or its event loop was blocked: another client may hold the lock';
 const ENDINGS = { ELOST: 'the lock was deleted on the servers: another client may hold it', ECLOSED: 'the client is closed' };
 const NOT_HELD = 'not held: the lock was released, or its lease has expired';
 const RELEASED = 'the lock was released during this call';

@@ -2,7 +2,7 @@
  *
  * "Held by another owner" can mislead: the owner may be the `redlock run` that started this
  * process, or the key may not be a lock at all. No wait helps then, so the nodes are asked what is
- * in the way. If too few nodes vote, the message names them, grouped by their error. */
+ * in the way. All other failures are reported in the words of the library. */
 #include "explain.h"
 
 #include "../output/output.h"
@@ -210,92 +210,6 @@ void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool wait
 	explain->obstacle_reported = true;
 }
 
-/* ---- Nodes that do not vote ------------------------------------------------------------------ */
-
-static bool has_voted(const struct outcome_node *node)
-{
-	return node->vote == REDLOCK_VOTE_GRANTED || node->vote == REDLOCK_VOTE_HELD ||
-	       node->vote == REDLOCK_VOTE_MISSING || node->vote == REDLOCK_VOTE_NONE;
-}
-
-static const char *error_of(const struct outcome_node *node)
-{
-	return node->error[0] != '\0' ? node->error : outcome_vote_text(node->vote, 1);
-}
-
-static bool same_reason(const struct outcome_node *a, const struct outcome_node *b)
-{
-	return !has_voted(a) && !has_voted(b) && strcmp(error_of(a), error_of(b)) == 0;
-}
-
-/* The restart guard is explained once, for the node that waits longest. */
-static bool needs_step(const struct outcome *outcome, const struct outcome_node *node)
-{
-	const struct outcome_node *longest = NULL;
-	for (size_t i = 0; i < outcome->node_count; i++) {
-		const struct outcome_node *each = &outcome->nodes[i];
-		if (each->vote == REDLOCK_VOTE_WITHHELD &&
-		    (longest == NULL || each->remaining_ms > longest->remaining_ms)) {
-			longest = each;
-		}
-	}
-	return node->vote != REDLOCK_VOTE_WITHHELD || same_reason(node, longest);
-}
-
-/* Print all nodes that have the reason of @nodes[at], unless an earlier node has that reason. */
-static void describe(const struct outcome *outcome, size_t at, FILE *to)
-{
-	const struct outcome_node *nodes = outcome->nodes;
-	for (size_t i = 0; i < at; i++) {
-		if (same_reason(&nodes[i], &nodes[at])) {
-			return;
-		}
-	}
-	fprintf(to, "%s%s", ftell(to) > 0 ? "; " : "", nodes[at].address);
-	for (size_t i = at + 1; i < outcome->node_count; i++) {
-		if (same_reason(&nodes[i], &nodes[at])) {
-			fprintf(to, ", %s", nodes[i].address);
-		}
-	}
-	char text[600];
-	out_node_error(text, sizeof text, error_of(&nodes[at]), nodes[at].error_code);
-	fprintf(to, ": %s", needs_step(outcome, &nodes[at]) ? text : error_of(&nodes[at]));
-}
-
-void explain_list_nodes(const struct outcome *outcome, char *text, size_t size)
-{
-	static const char more[] = "... ('redlock status' shows all)";
-	char *whole = NULL;
-	size_t length = 0;
-	text[0] = '\0';
-	FILE *to = open_memstream(&whole, &length);
-	if (to == NULL) {
-		return;
-	}
-	for (size_t i = 0; i < outcome->node_count; i++) {
-		if (!has_voted(&outcome->nodes[i])) {
-			describe(outcome, i, to);
-		}
-	}
-	if (ftell(to) > 0 && majority_needs_all(&outcome->majority)) {
-		fprintf(to, "; all nodes are needed until the restart guard is over");
-	}
-	if (fclose(to) == 0) {
-		snprintf(text, size, "%s", whole);
-		if (length >= size && size > sizeof more) {
-			memcpy(text + size - sizeof more, more, sizeof more);
-		}
-	}
-	free(whole);
-}
-
-void explain_with_nodes(const struct outcome *outcome, const char *name, const char *message)
-{
-	char why[EXPLAIN_NODES_MAX];
-	explain_list_nodes(outcome, why, sizeof why);
-	out_note(name, "%s%s%s", message, why[0] != '\0' ? ": " : "", why);
-}
-
 /* ---- Failures -------------------------------------------------------------------------------- */
 
 void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message)
@@ -311,15 +225,7 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 		} else {
 			out_detail(name, "%s", message);
 		}
-	} else if (outcome->status == REDLOCK_EMISMATCH) {
-		/* The first difference will do: its next step may end the others, too. */
-		out_note(name, "%s: %.*s", message, (int)strcspn(outcome->mismatch, "\n"),
-			 outcome->mismatch);
-	} else if (outcome->status == REDLOCK_EEXPIRED) {
-		out_note(name,
-			 "%s: the nodes answer too slowly for a lease of %u ms; try a longer --ttl",
-			 message, args->client.ttl_ms);
 	} else {
-		explain_with_nodes(outcome, name, message);
+		out_note(name, "%s", outcome->words.text);
 	}
 }

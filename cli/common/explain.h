@@ -58,16 +58,6 @@ void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool wait
 
 /* ---- Failures -------------------------------------------------------------------------------- */
 
-/* Room for the reasons of several nodes, and for the explanation of the restart guard. */
-#define EXPLAIN_NODES_MAX 1400
-
-/* "a:7301, b:7301: Connection refused (start the server there, or correct the address); c:7301:
- * ...": each node that has neither granted nor refused. "" if there is none. */
-void explain_list_nodes(const struct outcome *outcome, char *text, size_t size);
-
-/* Report @message about the lock @name, followed by the text of explain_list_nodes(). */
-void explain_with_nodes(const struct outcome *outcome, const char *name, const char *message);
-
 /* Report why an operation on the lock NAME has failed. @message: the outcome in short, as in JSON.
  * Silent where --quiet-if-held asks for it: another owner has the lock. */
 void explain_failure(struct explain *explain, const struct outcome *outcome, const char *message);

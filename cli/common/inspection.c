@@ -2,6 +2,7 @@
 #include "inspection.h"
 
 #include "../../lib/text/other_type.h"
+#include "../../lib/text/unreachable.h"
 #include "../args/args.h"
 
 #include <stdio.h>
@@ -228,6 +229,8 @@ const char *inspection_state_text(const struct inspection_node *node)
 		return "no answer";
 	case REDLOCK_NODE_BARRED:
 		return "cannot vote";
+	case REDLOCK_NODE_DOWN:
+		return rlk_is_unreachable(node->error_code) ? "down" : "cannot vote";
 	default:
 		return inspection_state(node);
 	}

@@ -1,6 +1,7 @@
 /* outcome.c - how an operation on a lock ended, kept after its callback. */
 #include "outcome.h"
 
+#include "../../lib/text/unreachable.h"
 #include "../output/output.h"
 #include "../tool.h"
 
@@ -14,7 +15,8 @@ static const enum redlock_vote votes[] = {
 	REDLOCK_VOTE_ERROR,	  REDLOCK_VOTE_NONE,
 };
 
-const char *outcome_vote_text(enum redlock_vote vote, size_t nodes)
+/* A vote for people, as it follows this number of nodes. */
+static const char *vote_text(enum redlock_vote vote, size_t nodes)
 {
 	switch (vote) {
 	case REDLOCK_VOTE_NONE:
@@ -40,16 +42,19 @@ static void copy_node(struct outcome_node *node, const struct redlock_report *re
 	snprintf(node->error, sizeof node->error, "%s", from->error != NULL ? from->error : "");
 }
 
-void outcome_keep_nodes(struct outcome *outcome, const struct redlock_report *report)
+void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report)
 {
 	if (report == NULL) {
+		redlock_report_text(NULL, status, &outcome->words);
 		return;
 	}
+	struct redlock_report unnamed = *report; /* Every message begins with the name already. */
+	unnamed.resource = NULL;
+	redlock_report_text(&unnamed, status, &outcome->words);
 	outcome->node_count = report->node_count;
 	outcome->quorum = report->quorum;
 	outcome->majority = majority_of(report->lists, report->list_count);
 	outcome->validity_ms = report->validity_ms;
-	snprintf(outcome->mismatch, sizeof outcome->mismatch, "%s", report->mismatch);
 	for (size_t i = 0; i < report->node_count && i < REDLOCK_NODES_MAX; i++) {
 		copy_node(&outcome->nodes[i], report, i);
 	}
@@ -66,7 +71,7 @@ void outcome_set(struct outcome *outcome, int status, const struct redlock_repor
 		outcome->waited_ms = report->waited_ms;
 		outcome->fence = report->fence;
 	}
-	outcome_keep_nodes(outcome, report);
+	outcome_keep_nodes(outcome, status, report);
 }
 
 void outcome_on_done(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -95,7 +100,7 @@ static void list_votes(const struct outcome *outcome, char *text, size_t size)
 		if (number > 0 && used < size) {
 			used += (size_t)snprintf(text + used, size - used, "%s%zu %s",
 						 used > 0 ? ", " : "", number,
-						 outcome_vote_text(votes[i], number));
+						 vote_text(votes[i], number));
 		}
 	}
 }
@@ -135,8 +140,9 @@ static void explain_node(const struct outcome_node *node, const char *name)
 	if (node->rtt_us > 0) {
 		snprintf(trip, sizeof trip, ", %.2f ms", (double)node->rtt_us / 1000);
 	}
-	out_detail(name, "%s: %s%s%s%s%s", node->address, outcome_vote_text(node->vote, 1), left,
-		   trip, node->error[0] != '\0' ? ": " : "", node->error);
+	out_detail(name, "%s: %s%s%s%s%s", node->address,
+		   vote_text(rlk_vote_for_people(node->vote, node->error_code), 1), left, trip,
+		   node->error[0] != '\0' ? ": " : "", node->error);
 }
 
 void outcome_explain(const struct outcome *outcome, const char *name)

@@ -31,7 +31,7 @@ struct outcome {
 	uint64_t validity_ms;
 	uint64_t fence;
 	struct outcome_node nodes[REDLOCK_NODES_MAX];
-	char mismatch[1024]; /* How other clients' settings differ. */
+	struct redlock_error words; /* From redlock_report_text(), without the name of the lock. */
 };
 
 /* Keep a copy of what a callback brought. The first is a redlock_lock_cb whose
@@ -39,13 +39,11 @@ struct outcome {
 void outcome_on_done(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		     void *data);
 void outcome_set(struct outcome *outcome, int status, const struct redlock_report *report);
-/* Only what the nodes said, and the validity. */
-void outcome_keep_nodes(struct outcome *outcome, const struct redlock_report *report);
+/* Only what the nodes said, the validity, and the words for @status. */
+void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report);
 
-/* A vote in words for people, as it follows this number of nodes. JSON has redlock_vote_name(). */
-const char *outcome_vote_text(enum redlock_vote vote, size_t nodes);
-
-/* "held by another owner (3 of 5 nodes)". */
+/* The status and a count of the votes: "held by another owner (3 of 5 nodes)". This is the
+ * "message" in JSON, which scripts may compare, so it must not be reworded. */
 void outcome_describe(const struct outcome *outcome, char *text, size_t size);
 
 /* With -v: one line for each node. */

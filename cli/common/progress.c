@@ -169,7 +169,6 @@ static void say_no_quorum(struct progress *progress, const struct redlock_report
 {
 	const struct args *args = progress->explain->args;
 	struct outcome outcome = {0};
-	char why[EXPLAIN_NODES_MAX];
 	bool guard = guard_left_ms(report) >= 0;
 	/* Servers that were down at first may come up new, which is another reason to wait. */
 	if ((guard ? progress->told_guard : progress->told_why) ||
@@ -178,14 +177,12 @@ static void say_no_quorum(struct progress *progress, const struct redlock_report
 	}
 	progress->told_why = true;
 	progress->told_guard = guard;
-	outcome_keep_nodes(&outcome, report);
-	explain_list_nodes(&outcome, why, sizeof why);
+	outcome_keep_nodes(&outcome, REDLOCK_ENOQUORUM, report);
 	progress_hide(progress);
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
 	 * cron would send mail from each. */
 	(args->run.once_ms > 0 && !has_terminal(args) ? out_detail : out_note)(
-		args->operands[0], "waiting: too few nodes can vote, %s needed: %s",
-		majority_format_needed(&outcome.majority).text, why);
+		args->operands[0], "waiting: %s", outcome.words.text);
 }
 
 static void on_obstacle(enum obstacle obstacle, void *data)

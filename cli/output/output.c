@@ -136,8 +136,7 @@ void out_escape_string(char *text, size_t size, const char *string)
 void out_node_error(char *text, size_t size, const char *error, enum redlock_node_error code)
 {
 	const char *step = rlk_next_step(code);
-	const char *more = strstr(error, ". ");
-	size_t length = more != NULL ? (size_t)(more - error) : strlen(error);
+	size_t length = strlen(error);
 	length -= length > 0 && error[length - 1] == '.';
 	if (step == NULL) {
 		snprintf(text, size, "%s", error);

@@ -52,8 +52,7 @@ void out_escape(char *text, size_t size, const void *bytes, size_t length);
 /* out_escape() of a string; NULL counts as "". */
 void out_escape_string(char *text, size_t size, const char *string);
 
-/* The error of a node, with what to do about it: "ERROR (NEXT STEP)". If there is a next step, only
- * the first sentence of the error is kept. */
+/* The error of a node, with what to do about it: "ERROR (NEXT STEP)". */
 void out_node_error(char *text, size_t size, const char *error, enum redlock_node_error code);
 
 /* Flush stdout; false if anything written to it was lost. */

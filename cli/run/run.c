@@ -24,6 +24,8 @@
 
 /* Pause after a failure to acquire the lock again. */
 #define RETRY_MS 100
+/* The guardian may stop the command just before the library reports why the lease is at risk. */
+#define REASON_MS 10
 
 #define GUARDIAN_KILLED "the process that watches the lease was killed"
 
@@ -279,10 +281,11 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 		       void *data)
 {
 	struct run *run = data;
-	(void)lock, (void)status;
+	(void)lock;
 	/* The guardian's deadline is the same, and its news may have come first. */
 	if (!run->over || run->stopped_for_lease) {
-		outcome_keep_nodes(&run->outcome, report);
+		outcome_keep_nodes(&run->outcome, status, report);
+		run->has_reason = true;
 	}
 	if (run->over) {
 		return;
@@ -299,7 +302,8 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	struct run *run = data;
 	(void)lock;
 	run->outcome.status = status;
-	outcome_keep_nodes(&run->outcome, report);
+	outcome_keep_nodes(&run->outcome, status, report);
+	run->has_reason = true;
 	lose(run);
 	if (status == REDLOCK_ELOST && !run->over) {
 		out_note(run->name,
@@ -498,6 +502,8 @@ static void hold_lock(struct run *run)
 	uv_timer_stop(&run->timer);
 	if (ran_to_its_end(run)) {
 		obey_min_hold(run);
+	} else if (run->stopped_for_lease && !run->has_reason) {
+		wait_ms(run, REASON_MS);
 	}
 	run->held_ms = clock_ms() - run->acquired_at_ms;
 }
@@ -607,9 +613,10 @@ static void release(struct run *run)
 		out_note(run->name, "the lock was lost before it was released: its lease had "
 				    "expired, or its keys were deleted on the servers");
 	} else if (released.status == REDLOCK_ENOQUORUM) {
-		explain_with_nodes(&released, run->name,
-				   "not released on enough nodes, so it may stay held until its "
-				   "lease expires");
+		out_note(run->name,
+			 "not released on enough nodes, so it may stay held until its lease "
+			 "expires: %s",
+			 released.words.text);
 	}
 }
 
@@ -730,6 +737,10 @@ static const char *refusal_step(const struct run *run)
 	if (run->refusal == EACCES) {
 		return ": make it executable with 'chmod +x'";
 	}
+	if (run->refusal == ENOENT && strpbrk(program, " \t\n;|&<>") != NULL &&
+	    access(program, F_OK) != 0) {
+		return ": if this is a whole command line, pass it to -c or remove its quotes";
+	}
 	if (run->refusal == ENOENT && strchr(program, '/') == NULL) {
 		return ": it is not in PATH, so give its absolute path";
 	}
@@ -756,10 +767,17 @@ static int report(struct run *run)
 	outcome_explain(&run->outcome, run->name);
 	if (run->finished && !run->stopped_for_lease) {
 		out_detail(run->name, "%s with exit status %d", message, code);
+	} else if (is_refused(run) && run->outcome.reason == REDLOCK_EHELD) {
+		out_note(run->name, "not run here, so check whether it ran: %s",
+			 run->outcome.words.text);
 	} else if (is_refused(run)) {
 		explain_failure(&run->explain, &run->outcome, message);
 	} else if (run->stopped_for_lease) {
-		explain_with_nodes(&run->outcome, run->name, message);
+		/* If the library saw no risk, then its last renewal did not reach the guardian in
+		 * time. */
+		out_note(run->name, "%s: %s", message,
+			 run->has_reason ? run->outcome.words.text
+					 : "this process was paused or too busy");
 	} else {
 		out_note(run->name, "%s%s", message, refusal_step(run));
 	}

@@ -162,7 +162,8 @@ struct run {
 	bool started;		/* The guardian was told to start it. */
 	bool finished;		/* The command has ended; status is its wait status. */
 	int status;
-	int refusal; /* errno of its execution, or 0. */
+	int refusal;	 /* errno of its execution, or 0. */
+	bool has_reason; /* The outcome has the words of on_at_risk or on_lost. */
 	bool stopped_for_lease;
 	bool stopped_by_signal; /* INT, TERM, HUP or QUIT was passed on while it ran. */
 	bool interrupted;	/* One of those signals came, at any time. */

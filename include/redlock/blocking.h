@@ -226,6 +226,13 @@ REDLOCK_API int redlock_blocking_peek(struct redlock_blocking *client, const voi
 				      size_t resource_len, struct redlock_holder *holder);
 
 /**
+ * Works like redlock_blocking_peek(), but also explains a failure in @error, unless that is NULL.
+ */
+REDLOCK_API int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resource,
+					 size_t resource_len, struct redlock_holder *holder,
+					 struct redlock_error *error);
+
+/**
  * Creates a mutex for @resource, without locking it. The function does not wait for the client's
  * thread, unless the client has a custom allocator.
  *

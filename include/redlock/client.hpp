@@ -142,8 +142,10 @@ class client
 	holder peek(const std::string &name) const
 	{
 		holder found;
+		redlock_error why;
 
-		check(redlock_blocking_peek(handle_, name.data(), name.size(), &found), name);
+		if (redlock_blocking_peek_ex(handle_, name.data(), name.size(), &found, &why) != 0)
+			throw error(why.status, why.text);
 		return found;
 	}
 	// Queries the state of every node, including whether it would grant a lock. See

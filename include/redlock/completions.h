@@ -39,8 +39,7 @@ enum redlock_operation {
 	REDLOCK_UNLOCK = 2, /* Releases the lock, like redlock_mutex_unlock(). */
 	/* Completes with status 0 when on_at_risk would be called, or immediately if the lease is
 	 * already at risk and no operation has reported that yet. Otherwise it completes like
-	 * REDLOCK_UNTIL_LOST. The message names max_hold_ms if that option is the reason for the
-	 * risk. */
+	 * REDLOCK_UNTIL_LOST. The message says why the lease is at risk. */
 	REDLOCK_UNTIL_AT_RISK = 3,
 	/* Completes when the lease is no longer held. The status is the one that on_lost would
 	 * receive (REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED), or REDLOCK_ECANCELED if the

@@ -291,7 +291,8 @@ enum redlock_vote {
 	REDLOCK_VOTE_ERROR,
 	/* The node did not answer in time. It may nevertheless have set the key. */
 	REDLOCK_VOTE_TIMED_OUT,
-	/* The request was not sent, because there is no connection to the node. */
+	/* The request was not sent, because there is no connection to the node. This includes
+	 * servers that rejected the connection, for example because of a wrong password. */
 	REDLOCK_VOTE_UNREACHABLE,
 	/* The node does not vote yet, because it is new or was recently restarted and may have lost
 	 * a lease. See enum redlock_guard. */
@@ -534,9 +535,12 @@ struct redlock_report {
  * Formats the outcome of an operation as one line of text.
  *
  * Pass the @report and @status that a callback received; @report may be NULL. The text contains the
- * name of the lock, a description of the status, the reason given by each node, and advice on what
- * to do. It is stored in @why, and the function returns a pointer to it so that the result can be
- * passed directly to printf().
+ * name of the lock, what happened, the nodes grouped by cause, and the next step that helps the
+ * most nodes. In on_at_risk and on_lost, it also says why the lease was not renewed. If there is
+ * too little room, some nodes are counted instead of named; the next step is never cut off.
+ *
+ * The text is stored in @why, and the function returns a pointer to it so that the result can be
+ * passed directly to printf(). Call the function before the callback returns.
  */
 REDLOCK_API const char *redlock_report_text(const struct redlock_report *report, int status,
 					    struct redlock_error *why);
@@ -1349,6 +1353,21 @@ typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
 REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource,
 			     size_t resource_len, redlock_peek_cb cb, void *data);
 
+/* The callback that receives the result of redlock_peek_ex(). @holder and @report are valid only
+ * until the callback returns. */
+typedef void (*redlock_peek_ex_cb)(struct redlock_client *client, int status,
+				   const struct redlock_holder *holder,
+				   const struct redlock_report *report, void *data);
+
+/**
+ * Works like redlock_peek(), but also reports the answer of each node.
+ *
+ * If the query fails, pass the report to redlock_report_text() to find out why. A node that has the
+ * key has the vote REDLOCK_VOTE_HELD, and one on which the lock is free has REDLOCK_VOTE_GRANTED.
+ */
+REDLOCK_API int redlock_peek_ex(struct redlock_client *client, const void *resource,
+				size_t resource_len, redlock_peek_ex_cb cb, void *data);
+
 /**
  * Return the number of nodes and the size of the quorum, respectively.
  *
@@ -1628,8 +1647,8 @@ struct redlock_lock_options {
 	 * or just before on_lost if a renewal finds that the keys were deleted. It is skipped if
 	 * the lease has already expired, for example while the process was paused, so stop the work
 	 * in on_lost too. The status is always 0. In the report, validity_ms is the time that
-	 * remains, and @reason is the error code of the last renewal. If the lease is about to
-	 * reach max_hold_ms, redlock_report_text() names that option. Default: NULL. */
+	 * remains, and @reason is the error code of the last renewal. redlock_report_text()
+	 * explains why the lease is at risk. Default: NULL. */
 	redlock_lock_cb on_at_risk;
 	/* A callback that is called when the program loses a lease that it has not released. The
 	 * status is REDLOCK_EEXPIRED if the lease expired, REDLOCK_ELOST if a renewal found that

@@ -412,13 +412,6 @@ static struct started *started_of(struct rlk_call *call)
 	return RLK_CONTAINER_OF(call, struct started, operation.call);
 }
 
-static bool is_at_max_hold(const struct redlock_mutex *mutex)
-{
-	const struct rlk_lock *core = rlk_mutex_core(mutex);
-
-	return core != NULL && rlk_lock_is_at_max_hold(core);
-}
-
 static void on_watch_over(struct rlk_watch *watch, int status)
 {
 	struct started *started = RLK_CONTAINER_OF(watch, struct started, watch);
@@ -426,8 +419,8 @@ static void on_watch_over(struct rlk_watch *watch, int status)
 
 	if (status != 0 && mutex->state != RLK_MUTEX_FREED) {
 		set_error_or_loss(&started->operation, status);
-	} else if (mutex->state != RLK_MUTEX_FREED && is_at_max_hold(mutex)) {
-		rlk_error(started->operation.error, 0, RLK_MAX_HOLD_WARNING);
+	} else if (mutex->state != RLK_MUTEX_FREED && mutex->risk_text != NULL) {
+		rlk_error(started->operation.error, 0, "%s", mutex->risk_text);
 	}
 	rlk_call_done(&started->operation.call, status);
 }

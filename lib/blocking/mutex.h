@@ -77,6 +77,7 @@ struct redlock_mutex {
 	redlock_lock_cb on_at_risk, on_lost; /* The program's callbacks. */
 	struct rlk_watch *watches;
 	bool risk_unreported; /* on_at_risk was called while no watch was waiting for it. */
+	char *risk_text;      /* The explanation of the last on_at_risk, or NULL. */
 	int loss;	      /* The status of on_lost for the last lease, or 0. */
 	char *loss_text;      /* Its explanation, or NULL. */
 

@@ -17,6 +17,7 @@ void rlk_mutex_drop(struct redlock_mutex *mutex)
 	struct redlock_blocking *client = mutex->client;
 
 	if (atomic_fetch_sub(&mutex->refs, 1) == 1) {
+		free(mutex->risk_text);
 		free(mutex->loss_text);
 		free(mutex);
 		rlk_blocking_drop_announced(client);
@@ -61,7 +62,11 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 		       void *data)
 {
 	struct redlock_mutex *mutex = lock->mutex;
+	struct redlock_error why;
 
+	rlk_explain(&why, lock->client, NULL, 0, status, report);
+	free(mutex->risk_text);
+	mutex->risk_text = strdup(why.text);
 	mutex->risk_unreported = !complete_watches(mutex, false, status);
 	if (mutex->on_at_risk != NULL) {
 		mutex->on_at_risk(lock, status, report, data);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../client/explain.h"
 #include "../client/lock_handle.h"
 #include "../core/list.h"
 #include "call.h"
@@ -12,16 +13,22 @@ struct question {
 	const void *resource;
 	size_t resource_len;
 	struct redlock_holder *holder;
+	struct redlock_error *error; /* May be NULL. */
+	bool names_lock;	     /* In the text of the error. */
 };
 
 static void on_answer(struct redlock_client *client, int status,
-		      const struct redlock_holder *holder, void *data)
+		      const struct redlock_holder *holder, const struct redlock_report *report,
+		      void *data)
 {
 	struct question *question = data;
 
-	(void)client;
 	if (status == 0) {
 		*question->holder = *holder;
+	} else if (status == REDLOCK_ENOQUORUM) {
+		rlk_explain(question->error, client,
+			    question->names_lock ? question->resource : NULL,
+			    question->resource_len, status, report);
 	}
 	rlk_call_done(&question->call, status);
 }
@@ -29,22 +36,40 @@ static void on_answer(struct redlock_client *client, int status,
 static void run_peek(struct rlk_call *call)
 {
 	struct question *question = RLK_CONTAINER_OF(call, struct question, call);
-	int status = redlock_peek(rlk_blocking_client(call->client), question->resource,
-				  question->resource_len, on_answer, question);
+	int status = redlock_peek_ex(rlk_blocking_client(call->client), question->resource,
+				     question->resource_len, on_answer, question);
 
 	if (status != 0) {
 		rlk_call_done(call, status);
 	}
 }
 
+int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resource,
+			     size_t resource_len, struct redlock_holder *holder,
+			     struct redlock_error *error)
+{
+	struct question question = {
+		.resource = resource,
+		.resource_len = rlk_name_len(resource, resource_len),
+		.holder = holder,
+		.error = error,
+		.names_lock = true,
+	};
+	int status = client == NULL || holder == NULL ? REDLOCK_EINVAL
+						      : rlk_call(client, &question.call, run_peek);
+	bool names_lock = status != 0 && question.resource_len > 0;
+
+	if (status != REDLOCK_ENOQUORUM) {
+		rlk_explain(error, NULL, names_lock ? resource : NULL, question.resource_len,
+			    status, NULL);
+	}
+	return status;
+}
+
 int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
 			  size_t resource_len, struct redlock_holder *holder)
 {
-	struct question question = {
-		.resource = resource, .resource_len = resource_len, .holder = holder};
-
-	return client == NULL || holder == NULL ? REDLOCK_EINVAL
-						: rlk_call(client, &question.call, run_peek);
+	return redlock_blocking_peek_ex(client, resource, resource_len, holder, NULL);
 }
 
 /* ---- Without waiting ------------------------------------------------------------------------- */
@@ -79,7 +104,8 @@ int redlock_peek_start(struct redlock_blocking *client, const void *resource, si
 	memcpy(started->resource, resource, resource_len);
 	started->question = (struct question){.resource = started->resource,
 					      .resource_len = resource_len,
-					      .holder = &started->entry.over.holder};
+					      .holder = &started->entry.over.holder,
+					      .error = &started->entry.over.error};
 	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		status = rlk_call_start_kept(client, &started->question.call, run_peek, on_done);

@@ -1,20 +1,30 @@
-/* explain.c - turns a status and a report into an error message: the lock, what has happened, the
- * reason of each node, and what to do next. */
+/* explain.c - words the outcome of an operation, for all languages and the redlock command:
+ *
+ *     lock 'job': too few nodes can vote (2 of 3 needed); a:6379, b:6379: OOM ... Next: ...
+ *     '-- lock --''----------- what happened -----------''-- nodes, by cause ---''- one step -'
+ *
+ * A message has a fixed size. The nodes get the room that the other parts leave, so the next step
+ * is never cut off. */
 #include "explain.h"
 
 #include <inttypes.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "../core/lists.h"
+#include "../text/append.h"
 #include "../text/escape.h"
 #include "../text/next_step.h"
+#include "causes.h"
 #include "client.h"
 #include "drain.h"
 #include "error_from_text.h"
 #include "report.h"
 #include "short_ttl.h"
+
+#define APPEND(error, ...) rlk_append((error)->text, sizeof(error)->text, __VA_ARGS__)
+
+/* ---- The lock -------------------------------------------------------------------------------- */
 
 #define SHOWN_MAX 100 /* Bytes of a name. */
 
@@ -43,180 +53,252 @@ static void name(struct redlock_error *error, const char *resource, size_t len)
 	strcpy(at, shown < len ? "...': " : "': ");
 }
 
-/* ---- The report ------------------------------------------------------------------------------ */
+/* ---- The facts ------------------------------------------------------------------------------- */
 
-/* The node whose next step explains the restart guard: the one that waits longest. Or NULL. */
-static const struct redlock_node_report *find_withheld(const struct redlock_report *report)
+/* A report that an older program has built itself is shorter than ours, and has no nodes. */
+static bool has_nodes(const struct redlock_report *report)
 {
-	const struct redlock_node_report *found = NULL;
+	return report != NULL && report->node_count > 0;
+}
+
+/* The client that has made @report, or NULL.
+ *
+ * A program may pass a report that it has built or copied itself, and if it was compiled before
+ * error_codes existed, its struct ends before that member. So the library's reports are recognized
+ * by pointing into a client's buffer, and any other report has only its texts. */
+static struct redlock_client *client_of(const struct redlock_report *report)
+{
+	uintptr_t client;
+
+	if (!has_nodes(report)) {
+		return NULL;
+	}
+	client = (uintptr_t)report->nodes - offsetof(struct redlock_client, report.nodes);
+	return (uintptr_t)report->lists == client + offsetof(struct redlock_client, report.lists)
+		       ? (struct redlock_client *)client
+		       : NULL;
+}
+
+/* RLK_RISK_NONE unless the outcome is that a lease is at risk or over. */
+static enum rlk_risk risk_of(int status, const struct redlock_report *report)
+{
+	const struct redlock_client *client = client_of(report);
+
+	if (!has_nodes(report) ||
+	    (status != 0 && status != REDLOCK_EEXPIRED && status != REDLOCK_ELOST)) {
+		return RLK_RISK_NONE;
+	}
+	if (client != NULL) {
+		return client->report.risk;
+	}
+	if (status != 0 || report->reason == 0) {
+		return RLK_RISK_NONE;
+	}
+	return report->reason == REDLOCK_ELOST ? RLK_RISK_DELETED : RLK_RISK_FAILED;
+}
+
+static const struct {
+	const char *because;
+	const char *step;
+	bool involves_nodes; /* Otherwise their answers belong to an earlier, successful round. */
+} risks[] = {
+	[RLK_RISK_NONE] = {NULL, NULL, true},
+	[RLK_RISK_DELETED] = {NULL,
+			      "check whether its keys were deleted, evicted or lost in a restart",
+			      true},
+	[RLK_RISK_MAX_HOLD] = {"max_hold_ms allows no further renewal",
+			       "finish the work sooner, or raise that limit", false},
+	[RLK_RISK_FAILED] = {"too few nodes renewed it", NULL, true},
+	[RLK_RISK_UNANSWERED] = {"too few nodes answered its renewal", NULL, true},
+	[RLK_RISK_PAUSED] = {"this process was paused or too busy to renew it",
+			     "use a TTL that is well above the longest pause", false},
+	[RLK_RISK_NO_RENEWAL] =
+		{"it was not renewed",
+		 "turn on automatic renewal, extend the lease in time, or use a longer TTL", false},
+	[RLK_RISK_NOT_DUE] = {"its renewal was not yet due",
+			      "set at_risk_ms to less than half of the TTL", false},
+	[RLK_RISK_GRANTED_LATE] = {"the nodes answered too slowly or this process was paused",
+				   "use a longer TTL", true},
+};
+
+/* ---- What happened --------------------------------------------------------------------------- */
+
+/* With two lists, many nodes may agree, and yet too few of one list. With early votes, the failure
+ * of a minority is enough. */
+static void add_quorum(struct redlock_error *error, const struct redlock_report *report)
+{
+	const struct redlock_list *lists = report->lists;
+	bool is_missed = error->status == REDLOCK_ENOQUORUM, needs_all = false;
+	size_t i;
+
+	for (i = 0; i < report->list_count; i++) {
+		needs_all |= lists[i].quorum > rlk_quorum((unsigned)lists[i].node_count);
+	}
+	if (is_missed && report->list_count == 2) {
+		APPEND(error, " (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)",
+		       lists[0].agree, lists[0].node_count, lists[0].quorum, lists[1].agree,
+		       lists[1].node_count, lists[1].quorum);
+	}
+	if (needs_all) {
+		APPEND(error, " (all nodes are needed until the restart guard is over)");
+	} else if (is_missed && report->list_count == 1 && lists[0].node_count > 1) {
+		APPEND(error, " (%zu of %zu needed)", lists[0].quorum, lists[0].node_count);
+	}
+}
+
+static void add_event(struct redlock_error *error, const struct redlock_client *client,
+		      const struct redlock_report *report, enum rlk_risk risk)
+{
+	int status = error->status;
+
+	if (risk == RLK_RISK_DELETED) {
+		APPEND(error, "%s", redlock_strerror(REDLOCK_ELOST));
+	} else if (risk != RLK_RISK_NONE) {
+		APPEND(error, "%s, because %s",
+		       status == 0 ? "the lease expires soon" : redlock_strerror(status),
+		       risks[risk].because);
+	} else if (status == 0 && report != NULL && report->validity_ms > 0) {
+		APPEND(error, "held for %" PRIu64 " ms", report->validity_ms);
+	} else if (status == REDLOCK_ENOQUORUM && has_nodes(report) &&
+		   report->reason == REDLOCK_EHELD) {
+		APPEND(error,
+		       "another owner may have held the lock, but too few nodes could confirm it");
+	} else {
+		APPEND(error, "%s", rlk_drain_strerror(client, status));
+	}
+}
+
+/* ---- The nodes, and the next step ------------------------------------------------------------ */
+
+static bool lacks_votes(int status, enum rlk_risk risk)
+{
+	return status == REDLOCK_ENOQUORUM || risk == RLK_RISK_FAILED ||
+	       risk == RLK_RISK_UNANSWERED;
+}
+
+/* Nodes without a vote are skipped: a lock in the local queue asks none, and a decided round does
+ * not wait for the rest. */
+static void find_causes(struct rlk_causes *causes, const struct redlock_report *report)
+{
+	const struct redlock_client *client = client_of(report);
 	size_t i;
 
 	for (i = 0; i < report->node_count; i++) {
 		const struct redlock_node_report *node = &report->nodes[i];
 
-		if (node->vote == REDLOCK_VOTE_WITHHELD &&
-		    (found == NULL || node->remaining_ms > found->remaining_ms)) {
-			found = node;
+		if (node->vote != REDLOCK_VOTE_GRANTED && node->vote != REDLOCK_VOTE_NONE) {
+			rlk_causes_add(causes, node,
+				       client != NULL ? client->report.codes[i]
+						      : rlk_error_code_from_text(node->error));
 		}
 	}
-	return found;
 }
 
-/* The client that has made @report, which has nodes; or NULL.
- *
- * A program may pass a report that it has built or copied itself, and if it was compiled before
- * error_codes existed, its struct ends before that member. So the library's reports are recognized
- * by pointing into a client's buffer, and any other report has only its texts. */
-static const struct redlock_client *client_of(const struct redlock_report *report)
+/* A wait or a lease can expire in the middle of a round. If the votes so far leave room for a
+ * quorum, then the nodes that have yet to answer are the reason. */
+static void find_pending(struct rlk_causes *causes, struct redlock_client *client,
+			 const struct redlock_report *report)
 {
-	uintptr_t client = (uintptr_t)report->nodes - offsetof(struct redlock_client, report.nodes);
-
-	return (uintptr_t)report->lists == client + offsetof(struct redlock_client, report.lists)
-		       ? (const struct redlock_client *)client
-		       : NULL;
-}
-
-/* The code of the error of @node, which is one of the nodes of @report. */
-static enum redlock_node_error code_of(const struct redlock_report *report,
-				       const struct redlock_node_report *node)
-{
-	const struct redlock_client *client = client_of(report);
-
-	return client != NULL ? client->report.codes[node - report->nodes]
-			      : rlk_error_code_from_text(node->error);
-}
-
-/* Add the next step for @code as a whole or not at all, unless it is there already. The steps begin
- * at @start. Returns false if there is no room. */
-static bool add_next_step(struct redlock_error *error, size_t start, enum redlock_node_error code)
-{
-	const char *step = rlk_next_step(code);
-	size_t len = strlen(error->text);
-	bool ends = start > 0 && error->text[start - 1] == '.';
-	const char *before = len > start ? "; " : ends ? " Next: " : ". Next: ";
-
-	if (step == NULL || strstr(error->text + start, step) != NULL) {
-		return true;
-	}
-	if (len + strlen(before) + strlen(step) >= sizeof error->text) {
-		return false;
-	}
-	snprintf(error->text + len, sizeof error->text - len, "%s%s", before, step);
-	return true;
-}
-
-/* Each step once, however many nodes need it. The restart guard comes last, since its explanation
- * has several sentences. Returns false if there is no room for that. */
-static bool add_next_steps(struct redlock_error *error, const struct redlock_report *report)
-{
-	const struct redlock_node_report *withheld = find_withheld(report);
-	size_t start = strlen(error->text), i;
+	struct redlock_node_report node;
+	uint32_t pending = 0, granted = 0;
+	unsigned i;
 
 	for (i = 0; i < report->node_count; i++) {
-		if (report->nodes[i].vote != REDLOCK_VOTE_WITHHELD) {
-			add_next_step(error, start, code_of(report, &report->nodes[i]));
+		pending |= (uint32_t)(report->nodes[i].vote == REDLOCK_VOTE_NONE) << i;
+		granted |= (uint32_t)(report->nodes[i].vote == REDLOCK_VOTE_GRANTED) << i;
+	}
+	for (i = 0; i < report->list_count; i++) {
+		const struct redlock_list *list = &report->lists[i];
+
+		if (rlk_count((pending | granted) & list->nodes) < list->quorum) {
+			return;
 		}
 	}
-	return withheld == NULL || add_next_step(error, start, code_of(report, withheld));
+	for (i = 0; report->list_count > 0 && i < report->node_count; i++) {
+		if ((pending >> i & 1) != 0) {
+			enum redlock_node_error code = rlk_report_pending(client, i, &node);
+
+			rlk_causes_add(causes, &node, code);
+		}
+	}
 }
 
-/* @only: if not NULL, the other nodes that are withheld are counted and not named. */
-static void add_nodes(struct redlock_error *error, const struct redlock_report *report,
-		      const struct redlock_node_report *only)
+/* Returns whether the TTL is the reason. */
+static bool add_slow_answer(struct redlock_error *error, const struct redlock_client *client,
+			    const struct redlock_report *report)
 {
-	size_t i, len, more = 0;
+	uint32_t rtt_us = rlk_short_ttl_slow_answer_us(client, report);
 
-	for (i = 0; i < report->node_count; i++) {
-		const struct redlock_node_report *node = &report->nodes[i];
+	if (rtt_us != 0) {
+		APPEND(error,
+		       "; an answer took %" PRIu32 " ms, which is too long for a TTL of %" PRIu32
+		       " ms",
+		       rtt_us / 1000, client->report.ttl_ms);
+	}
+	return rtt_us != 0;
+}
 
-		/* Skip nodes without a vote: a lock in the local queue asks none, and a decided
-		 * round does not wait for the rest. */
-		if (node->vote == REDLOCK_VOTE_GRANTED || node->vote == REDLOCK_VOTE_NONE) {
-			continue;
-		}
-		if (only != NULL && node != only && node->vote == REDLOCK_VOTE_WITHHELD) {
-			more++;
-			continue;
-		}
-		len = strlen(error->text);
-		snprintf(error->text + len, sizeof error->text - len, "; %s: %s%s%s", node->address,
-			 redlock_vote_name(node->vote), node->error[0] != '\0' ? ": " : "",
-			 node->error);
+/* Appends @causes, then @before and the @len bytes of @advice, which have priority. */
+static void finish(struct redlock_error *error, const struct rlk_causes *causes, const char *before,
+		   const char *advice, size_t len)
+{
+	size_t used = strlen(error->text), needed = used + strlen(before) + len;
+
+	if (needed < sizeof error->text) {
+		rlk_causes_write(causes, error->text + used, sizeof error->text - needed);
 	}
-	if (more > 0) {
-		len = strlen(error->text);
-		snprintf(error->text + len, sizeof error->text - len, "; %zu more withheld", more);
+	used = strlen(error->text);
+	if (len > 0 && used > 0 && error->text[used - 1] == '.') {
+		error->text[used - 1] = '\0'; /* The server's message was a whole sentence. */
 	}
+	APPEND(error, "%s%.*s", before, (int)len, advice);
 }
 
 void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report)
 {
-	size_t start, len;
+	struct redlock_client *client = client_of(report);
+	struct rlk_causes causes = {0};
+	enum rlk_risk risk;
+	const char *step;
 
 	if (error == NULL || report == NULL) {
 		return;
 	}
-	start = strlen(error->text);
-	add_nodes(error, report, NULL);
+	risk = risk_of(error->status, report);
+	step = risks[risk].step;
+	if (risks[risk].involves_nodes) {
+		find_causes(&causes, report);
+	}
 	if (error->status == REDLOCK_EMISMATCH && report->mismatch != NULL) {
-		len = strlen(error->text);
-		snprintf(error->text + len, sizeof error->text - len, ": %s", report->mismatch);
+		/* Each line has its own next step, and the first may resolve the others too. */
+		finish(error, &causes, ": ", report->mismatch, strcspn(report->mismatch, "\n"));
+		return;
 	}
-	/* A wait may end before any node has answered its last attempt. */
-	if ((error->status == REDLOCK_EEXPIRED ||
-	     (error->status == REDLOCK_ENOQUORUM && error->text[start] == '\0')) &&
-	    report->node_count > 0 && client_of(report) != NULL) {
-		rlk_short_ttl_append(client_of(report), report, error);
-	}
-	/* Else nothing needs to be mended: another client has the lock, or this one is closed. */
-	if (error->status == REDLOCK_ENOQUORUM && !add_next_steps(error, report)) {
-		error->text[start] = '\0';
-		add_nodes(error, report, find_withheld(report));
-		add_next_steps(error, report);
-	}
-}
-
-/* With two lists, many nodes may agree, and yet too few of one list. A report that an older program
- * has made itself has no lists, and no nodes either. */
-static void add_lists(struct redlock_error *error, const struct redlock_report *report)
-{
-	const struct redlock_list *lists;
-	size_t len = strlen(error->text);
-
-	if (report != NULL && report->node_count > 0 && report->list_count == 2) {
-		lists = report->lists;
-		snprintf(error->text + len, sizeof error->text - len,
-			 " (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)",
-			 lists[0].agree, lists[0].node_count, lists[0].quorum, lists[1].agree,
-			 lists[1].node_count, lists[1].quorum);
-	}
-}
-
-/* With early votes, the failure of a minority is enough, which needs an explanation. */
-static void add_early(struct redlock_error *error, const struct redlock_report *report)
-{
-	size_t i, len = strlen(error->text);
-
-	for (i = 0; report != NULL && report->node_count > 0 && i < report->list_count; i++) {
-		if (report->lists[i].quorum > rlk_quorum((unsigned)report->lists[i].node_count)) {
-			snprintf(error->text + len, sizeof error->text - len,
-				 " (all nodes are needed until the restart guard is over)");
-			return;
+	if (client != NULL &&
+	    (risk == RLK_RISK_GRANTED_LATE ||
+	     (lacks_votes(error->status, risk) && causes.count == 0)) &&
+	    add_slow_answer(error, client, report)) {
+		step = rlk_next_step(REDLOCK_NODE_ERROR_SHORT_TTL);
+	} else if (lacks_votes(error->status, risk)) {
+		if (client != NULL && report->reason != REDLOCK_EHELD) {
+			find_pending(&causes, client, report);
 		}
+		step = rlk_causes_choose_step(&causes);
+	}
+	if (step != NULL) {
+		finish(error, &causes, ". Next: ", step, strlen(step));
+	} else {
+		finish(error, &causes, "", "", 0);
 	}
 }
 
-/* A report that an older program has made itself is shorter, and has no nodes. */
-static int reason_of(const struct redlock_report *report)
-{
-	return report != NULL && report->node_count > 0 ? report->reason : 0;
-}
+/* ---- The whole message ----------------------------------------------------------------------- */
 
 int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
 		const char *resource, size_t resource_len, int status,
 		const struct redlock_report *report)
 {
-	size_t len;
+	enum rlk_risk risk = risk_of(status, report);
 
 	if (error == NULL) {
 		return status;
@@ -226,31 +308,13 @@ int rlk_explain(struct redlock_error *error, const struct redlock_client *client
 	if (resource != NULL) {
 		name(error, resource, resource_len);
 	}
-	len = strlen(error->text);
-	if (status == 0 && report != NULL && report->validity_ms > 0) {
-		snprintf(error->text + len, sizeof error->text - len, "held for %" PRIu64 " ms%s",
-			 report->validity_ms,
-			 client != NULL && client->report.warns_of_max_hold
-				 ? "; " RLK_MAX_HOLD_WARNING
-				 : "");
-	} else if (status == REDLOCK_ENOQUORUM && reason_of(report) == REDLOCK_EHELD) {
-		snprintf(
-			error->text + len, sizeof error->text - len,
-			"another owner may have held the lock, but too few nodes could confirm it");
-	} else if (status == 0 && reason_of(report) == REDLOCK_ELOST) {
-		snprintf(error->text + len, sizeof error->text - len, "%s",
-			 redlock_strerror(report->reason));
-	} else {
-		snprintf(error->text + len, sizeof error->text - len, "%s",
-			 rlk_drain_strerror(client, status));
+	add_event(error, client, report, risk);
+	if (has_nodes(report) && lacks_votes(status, risk)) {
+		add_quorum(error, report);
 	}
-	if (status == REDLOCK_ENOQUORUM) {
-		add_lists(error, report);
+	if (status != 0 || risk != RLK_RISK_NONE) {
+		rlk_explain_nodes(error, report);
 	}
-	if (status == REDLOCK_ENOQUORUM || status == REDLOCK_EEXPIRED) {
-		add_early(error, report);
-	}
-	rlk_explain_nodes(error, status != 0 ? report : NULL);
 	return status;
 }
 
@@ -261,8 +325,8 @@ const char *redlock_report_text(const struct redlock_report *report, int status,
 		return redlock_strerror(status);
 	}
 	if (report != NULL) {
-		rlk_explain(why, report->node_count > 0 ? client_of(report) : NULL,
-			    report->resource, report->resource_len, status, report);
+		rlk_explain(why, client_of(report), report->resource, report->resource_len, status,
+			    report);
 	} else {
 		rlk_explain(why, NULL, NULL, 0, status, NULL);
 	}

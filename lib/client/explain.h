@@ -4,11 +4,11 @@
 
 #include <redlock/redlock.h>
 
-/* Write to @error: the lock, unless @resource is NULL; the status; and why each node has not
- * granted. @client is NULL if it is unknown, or if this is not its thread. Returns @status. */
+/* Write the whole message to @error. It names the lock unless @resource is NULL. @client is NULL if
+ * it is unknown, or if this is not its thread. Returns @status. */
 int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
 		const char *resource, size_t len, int status, const struct redlock_report *report);
-/* Append to @error why each node has not granted, as far as there is room. Both may be NULL. */
+/* Append the nodes and the next step to a text that says what happened. Both may be NULL. */
 void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report);
 
 #endif

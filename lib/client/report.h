@@ -6,9 +6,10 @@
 
 #include "../core/lists.h"
 #include "../core/node.h"
+#include "../core/risk.h"
+#include "../core/survey.h"
 
 #define RLK_WITHHELD_MAX 96
-#define RLK_MAX_HOLD_WARNING "the lease expires soon, because max_hold_ms allows no further renewal"
 
 /* What a report points to. It is lent to one callback at a time. */
 struct rlk_report_buffer {
@@ -17,8 +18,8 @@ struct rlk_report_buffer {
 	char withheld[REDLOCK_NODES_MAX][RLK_WITHHELD_MAX]; /* Why a node does not vote yet. */
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The sets of nodes that lists was computed for. */
-	uint32_t ttl_ms;		    /* Of the lock, if the report is about one. */
-	bool warns_of_max_hold; /* on_at_risk is running, and max_hold_ms is the reason. */
+	uint32_t ttl_ms;		    /* Of the lock, if the report is about one; else 0. */
+	enum rlk_risk risk; /* Set during a callback about a lease that is at risk or over. */
 };
 
 enum redlock_node_state rlk_node_state_of(const struct rlk_node *node);
@@ -32,6 +33,13 @@ void rlk_report(struct redlock_lock *lock, struct redlock_report *report);
 void rlk_report_nodes(struct redlock_client *client, struct redlock_report *report);
 /* What each node of @set would say now. They may be in no list yet, so the report has no lists. */
 void rlk_report_set(struct redlock_client *client, uint32_t set, struct redlock_report *report);
+/* What each node has answered to @survey. */
+void rlk_report_survey(struct redlock_client *client, const struct rlk_survey *survey,
+		       struct redlock_report *report);
+/* The node at position @at of the current report has not answered yet. Describe in @node what is
+ * known about it, and return the code of that. The report does not change. */
+enum redlock_node_error rlk_report_pending(struct redlock_client *client, unsigned at,
+					   struct redlock_node_report *node);
 /* options.on_waiting: 0, or REDLOCK_ENOMEM. The rest does nothing for a lock without one. */
 int rlk_wait_open(struct redlock_lock *lock, const struct redlock_lock_options *options);
 void rlk_wait_begin(struct redlock_lock *lock);

@@ -11,8 +11,6 @@
 #include "../config/options.h"
 #include "../core/validity.h"
 #include "../redis/phrases.h"
-#include "../text/next_step.h"
-#include "../text/status.h"
 #include "client.h"
 #include "lock_handle.h"
 
@@ -55,25 +53,21 @@ void rlk_short_ttl_explain(const struct redlock_lock *lock, unsigned at)
 	}
 }
 
-void rlk_short_ttl_append(const struct redlock_client *client, const struct redlock_report *report,
-			  struct redlock_error *error)
+uint32_t rlk_short_ttl_slow_answer_us(const struct redlock_client *client,
+				      const struct redlock_report *report)
 {
 	uint32_t ttl_ms = client->report.ttl_ms;
 	size_t i;
 
-	for (i = 0; report->resource != NULL && i < report->node_count; i++) {
+	for (i = 0; ttl_ms != 0 && i < report->node_count; i++) {
 		/* A node that has not answered in this round counts with its last answer. */
 		uint32_t rtt_us = report->nodes[i].vote == REDLOCK_VOTE_NONE
 					  ? client->nodes[client->shown[i]].rtt_us
 					  : report->nodes[i].rtt_us;
 
 		if (rtt_us > vote_time_us(&client->cluster.config, ttl_ms)) {
-			rlk_error(error, error->status,
-				  "%s; an answer took %" PRIu32
-				  " ms, which is too long for a TTL of %" PRIu32 " ms. Next: %s",
-				  error->text, rtt_us / 1000, ttl_ms,
-				  rlk_next_step(REDLOCK_NODE_ERROR_SHORT_TTL));
-			return;
+			return rtt_us;
 		}
 	}
+	return 0;
 }

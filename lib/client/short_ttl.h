@@ -7,9 +7,9 @@
 /* The node at position @at of the client's report has timed out for @lock. Replace its error if a
  * longer TTL would have helped. */
 void rlk_short_ttl_explain(const struct redlock_lock *lock, unsigned at);
-/* @report is the @client's, and no node's error explains it. Append the TTL to @error if answers
- * have taken too long for it. */
-void rlk_short_ttl_append(const struct redlock_client *client, const struct redlock_report *report,
-			  struct redlock_error *error);
+/* Returns the round-trip time of an answer that took too long for the TTL of the lock that @report
+ * is about, or 0 if there is none. */
+uint32_t rlk_short_ttl_slow_answer_us(const struct redlock_client *client,
+				      const struct redlock_report *report);
 
 #endif

@@ -19,6 +19,7 @@
 
 #include "lock_parts.h"
 #include "reconnect.h"
+#include "risk.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -119,6 +120,7 @@ void rlk_lease_warn(struct rlk_lock *lock)
 
 	if (lock->holding.warned_of_us != valid_us) {
 		lock->holding.warned_of_us = valid_us;
+		lock->risk = (uint8_t)rlk_risk_of(lock, rlk_now(lock->cluster));
 		rlk_event_add(lock, RLK_AT_RISK, 0);
 	}
 }

@@ -130,6 +130,7 @@ struct rlk_lock {
 	bool user_extends, user_releases;
 	bool adoption_untold; /* It has adopted a lease, and the user does not know that yet. */
 	int8_t reason;	      /* As in struct redlock_report. */
+	uint8_t risk;	      /* enum rlk_risk, as of the last RLK_AT_RISK or RLK_LOST. */
 	uint8_t way;	      /* enum redlock_way: how it waits, or has waited last. */
 	uint32_t attempts;
 	uint64_t asked_us, decided_us;

@@ -28,6 +28,7 @@
 #include "local_queue.h"
 #include "lock_parts.h"
 #include "node_queue.h"
+#include "risk.h"
 #include "told_ttl.h"
 #include "validity.h"
 #include "votes.h"
@@ -585,6 +586,7 @@ static void lose_lease(struct rlk_lock *lock, int status)
 		lock->reason = REDLOCK_ELOST;
 		rlk_lease_warn(lock);
 	}
+	lock->risk = (uint8_t)rlk_risk_of(lock, lock->decided_us);
 	rlk_event_add(lock, RLK_LOST, status);
 	if (status == REDLOCK_ELOST && !keys_stay) {
 		keep_remains(lock);

@@ -61,15 +61,30 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 	return refusal != 0 ? refusal : REDLOCK_EEXPIRED;
 }
 
+/* Why the lease is at risk or over, if that is what @news with @status reports. */
+static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event news, int status)
+{
+	bool loss_follows = ((core->events | core->delivered) & 1U << RLK_LOST) != 0;
+
+	if (news == RLK_AT_RISK || news == RLK_LOST || loss_follows) {
+		return (enum rlk_risk)core->risk;
+	}
+	/* With a token from the program, the lease may never have existed. */
+	if (status == REDLOCK_ELOST && core->config.token_len == 0) {
+		return RLK_RISK_DELETED;
+	}
+	return status == REDLOCK_EEXPIRED ? RLK_RISK_GRANTED_LATE : RLK_RISK_NONE;
+}
+
 /* The client outlives the callback, because a lock is not freed while its events are delivered. */
-static void warn(struct redlock_lock *lock, int status, struct redlock_report *report)
+static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum rlk_event news,
+			   int status, const struct redlock_report *report)
 {
 	struct rlk_report_buffer *buffer = &lock->client->report;
 
-	report->reason = lock->core.reason;
-	buffer->warns_of_max_hold = rlk_lock_is_at_max_hold(&lock->core);
-	lock->cb[RLK_AT_RISK](lock, status, report, lock->data[RLK_AT_RISK]);
-	buffer->warns_of_max_hold = false;
+	buffer->risk = risk_of(&lock->core, news, status);
+	cb(lock, status, report, *rlk_data_of(lock, news));
+	buffer->risk = RLK_RISK_NONE;
 }
 
 static void tell(struct rlk_lock *core, enum rlk_event news, int status)
@@ -96,7 +111,8 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		rlk_lock_told(core, news, status);
 	}
 	if (news == RLK_AT_RISK) {
-		warn(lock, status, &report);
+		report.reason = core->reason;
+		call_with_risk(lock, cb, news, status, &report);
 		return;
 	}
 	if (news == RLK_ACQUIRED) {
@@ -106,7 +122,11 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */
 		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
 	}
-	cb(lock, status, &report, *rlk_data_of(lock, news));
+	if (status != 0) {
+		call_with_risk(lock, cb, news, status, &report);
+	} else {
+		cb(lock, status, &report, *rlk_data_of(lock, news));
+	}
 }
 
 /* Free what the options on_waiting and unless_held have added to a lock. */

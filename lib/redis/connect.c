@@ -57,6 +57,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 		link->connecting.hurried = false;
 		set_patience(link, 1);
 	}
+	link->connecting.connected_us = rlk_now(link->all->cluster);
 	if (!rlk_dial_done(link, ac, status, &link->tls, &link->error)) {
 		rlk_link_fail(link, link->error.code, link->error.text);
 	}

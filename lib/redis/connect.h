@@ -19,7 +19,8 @@ struct rlk_connecting {
 	bool hurried;			 /* That address has a short timeout. */
 	bool left_one, second_time;	 /* One ran out of it; now is the second pass. */
 	struct rlk_timer patience;	 /* For one address, login included. */
-	bool failed;			 /* The timer is to try the next address. */
+	uint64_t connected_us; /* When the socket was connected, and any TLS handshake began. */
+	bool failed;	       /* The timer is to try the next address. */
 };
 
 /* Call once, before any other function on @link. */

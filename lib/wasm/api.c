@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../client/explain.h"
 #include "../client/lock_handle.h"
 #include "../client/set_nodes.h"
 #include "../text/secret.h"
@@ -33,12 +34,6 @@ EXPORT(errorText) const char *rlk_error_text(void)
 EXPORT(statusName) const char *rlk_status_name(int status)
 {
 	return redlock_status_name(status);
-}
-
-/* The words with which host_notify() begins its text for this status. */
-EXPORT(statusText) const char *rlk_status_text(int status)
-{
-	return redlock_strerror(status);
 }
 
 EXPORT(errorStatus) int rlk_error_status(void)
@@ -84,7 +79,7 @@ static int on_credentials(struct redlock_client *asking, const char *server,
 static void on_warning(const char *line, void *data)
 {
 	(void)data;
-	host_notify(0, WARNING, 0, line);
+	host_notify(0, WARNING, 0, line, NULL);
 }
 
 static int open_nodes(const char *const *urls, size_t count, uint32_t question)
@@ -160,7 +155,7 @@ EXPORT(isReady) int rlk_is_ready(void)
 static void on_closed(struct redlock_client *closed, int status, const void *unused, void *data)
 {
 	(void)closed, (void)unused, (void)data;
-	host_notify(0, CLOSED, status, NULL);
+	host_notify(0, CLOSED, status, NULL, NULL);
 }
 
 /* All leases end at once, and are still to be dropped. */
@@ -193,7 +188,7 @@ static void on_changed(struct redlock_client *changed, int status,
 	(void)changed, (void)report; /* Of the lists before, if it has failed. */
 	if (status == REDLOCK_ECANCELED) {
 		host_notify((uint32_t)(uintptr_t)question, CHANGED, status,
-			    "another list of servers was set before this one took effect");
+			    "another list of servers was set before this one took effect", NULL);
 	} else {
 		rlk_notify((uint32_t)(uintptr_t)question, CHANGED, status, NULL);
 	}
@@ -222,7 +217,7 @@ EXPORT(leaveNodes) void rlk_leave_nodes(uint32_t question)
 	struct redlock_error why;
 
 	if (rlk_set_nodes_leave(rlk_client_here, (void *)(uintptr_t)question, &why)) {
-		host_notify(question, CHANGED, why.status, why.text);
+		host_notify(question, CHANGED, why.status, why.text, NULL);
 	}
 }
 
@@ -243,13 +238,12 @@ EXPORT(metrics) char *rlk_metrics(const char *label)
 /* ---- The holder of a lock -------------------------------------------------------------------- */
 
 static void on_peeked(struct redlock_client *asked, int status, const struct redlock_holder *holder,
-		      void *question)
+		      const struct redlock_report *report, void *question)
 {
 	struct redlock_error why;
 	bool readers = holder != NULL && strcmp(holder->owner, REDLOCK_OWNER_READERS) == 0;
 
-	(void)asked;
-	rlk_error_of_status(&why, status);
+	rlk_explain(&why, asked, NULL, 0, status, status == REDLOCK_ENOQUORUM ? report : NULL);
 	host_peeked((uint32_t)(uintptr_t)question, status, why.text, holder != NULL && holder->held,
 		    holder == NULL ? -1 : (double)holder->remaining_ms, readers);
 }
@@ -258,7 +252,7 @@ static void on_peeked(struct redlock_client *asked, int status, const struct red
 EXPORT(peek) int rlk_ask(const char *name, size_t len, uint32_t question)
 {
 	int status =
-		redlock_peek(rlk_client_here, name, len, on_peeked, (void *)(uintptr_t)question);
+		redlock_peek_ex(rlk_client_here, name, len, on_peeked, (void *)(uintptr_t)question);
 
 	return status == REDLOCK_EINVAL ? rlk_error(&rlk_error_now, status,
 						    "resource: expected 1 to %d bytes, got %zu",

@@ -85,8 +85,10 @@ void host_answer(const char *address, const char *vote, double remaining_ms, con
 HOST(list) void host_list(size_t node_count, size_t quorum, size_t agree);
 /* Something has happened to a lease, or to the client: see enum rlk_notice in api.h. The
  * program is notified when the call into the machine is over. Then the lease may be gone, and its
- * memory be that of another one: so the program has given it a number. */
-HOST(notify) void host_notify(uint32_t number, int event, int status, const char *why);
+ * memory be that of another one: so the program has given it a number. For REDLOCK_ECANCELED,
+ * @details is the part of @why about the nodes, to which the program may add its own reason. */
+HOST(notify)
+void host_notify(uint32_t number, int event, int status, const char *why, const char *details);
 /* The answer to peek(). @remaining_ms: below 0 if the lease never ends. */
 HOST(peeked)
 void host_peeked(uint32_t question, int status, const char *why, int held, double remaining_ms,

@@ -73,7 +73,7 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 	size_t i;
 
 	if (status == 0 && event != AT_RISK) {
-		host_notify(number, event, 0, NULL);
+		host_notify(number, event, 0, NULL, NULL);
 		return;
 	}
 	for (i = 0; report != NULL && i < report->node_count; i++) {
@@ -87,16 +87,15 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 
 		host_list(list->node_count, list->quorum, list->agree);
 	}
-	if (event == AT_RISK) {
-		rlk_error(&why, status, "%s",
-			  rlk_client_here->report.warns_of_max_hold
-				  ? RLK_MAX_HOLD_WARNING
-				  : "the lease was not renewed, and expires soon");
+	rlk_explain(&why, rlk_client_here, NULL, 0, status, report);
+	if (status == REDLOCK_ECANCELED) {
+		struct redlock_error details = {.status = status};
+
+		rlk_explain_nodes(&details, report);
+		host_notify(number, event, status, why.text, details.text);
 	} else {
-		rlk_error(&why, status, "%s", rlk_drain_strerror(rlk_client_here, status));
+		host_notify(number, event, status, why.text, NULL);
 	}
-	rlk_explain_nodes(&why, report);
-	host_notify(number, event, status, why.text);
 }
 
 static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,

@@ -89,17 +89,19 @@ class AwaitedLock(BaseLock):
             with self._ending(mutex).told_to(lambda _: over.set()):
                 await over.wait()
 
-    def _lost(self, status: int) -> _errors.Error:
+    def _lost(self, ending: Optional[Operation] = None) -> _errors.Error:
         """What while_held() raises. It is Lost even if the client was closed."""
-        return lib.error(status if status == _errors.ELOST else _errors.EEXPIRED, b"", self.name)
+        if ending is not None and ending.status in (_errors.ELOST, _errors.EEXPIRED):
+            return lib.lock_error(ending.status, ending.text, self.name)
+        return lib.error(_errors.EEXPIRED, b"", self.name)
 
     async def _why_not_held(self, mutex: Optional[Mutex]) -> _errors.Error:
         if self._is_ambiguous():
             return self._not_held(_errors.EEXPIRED)
         if mutex is not None and mutex.acquired:
             with contextlib.suppress(_errors.Error):  # The client is closed, or was forked.
-                return self._lost((await self._run(mutex, lib.UNTIL_LOST)).status)
-        return self._lost(_errors.EEXPIRED)
+                return self._lost(await self._run(mutex, lib.UNTIL_LOST))
+        return self._lost()
 
     def _ending(self, mutex: Mutex) -> Ending:
         completions = self._host.completions()

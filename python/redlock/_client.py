@@ -260,7 +260,8 @@ class BaseClient(Unsent, Generic[Kind]):
         at_risk: call on_at_risk when this much of the lease is left; by default, a third of the TTL
             or of max_hold, whichever is shorter
         on_at_risk: callback that receives the lock when its lease is about to expire. If a majority
-            of the servers no longer has the lock, it is called immediately before on_lost.
+            of the servers no longer has the lock, it is called immediately before on_lost. The
+            reason is logged as a warning, or as INFO for a lock without renew and max_hold.
         on_lost: callback that receives the lock when its lease expires or is lost before a release
         on_waiting: callback that receives the lock and an Error that explains why it is still
             waiting, about once a second

@@ -266,9 +266,15 @@ def _in_seconds(words: str, of_lock: bool) -> str:
     return ours + of + path + (f" ({original[0]})" if original else "")
 
 
+def respelled(text: bytes) -> str:
+    """A message of the library, with Python's names for the options that put a lease at risk."""
+    words = text.decode(errors="backslashreplace")
+    return re.sub(r"(, because max_hold|Next: set at_risk)_ms\b", r"\1", words)
+
+
 def error(status: int, text: bytes = b"", name: Optional[str] = None) -> _errors.Error:
     """`text` does not name the lock."""
-    words = (text or strerror(status)).decode(errors="backslashreplace")
+    words = respelled(text or strerror(status))
     if status == _errors.EINVAL:
         words = _in_seconds(words, name is not None)
     return _errors.KINDS.get(status, _errors.Error)(status, words, name)

@@ -601,10 +601,12 @@ class Watch(Operation):
             self.watched._host.start(self.tell)
 
     def tell(self) -> None:
-        if self.status == 0 and self.text not in (b"", lib.strerror(0)):
-            # on_at_risk receives only the lock, so the reason goes to the log.
-            reason = self.text.decode().replace("max_hold_ms", "max_hold")
-            log.warning("lock %s: %s", _errors.quoted(self.watched.name), reason)
+        if self.status == 0:
+            # on_at_risk receives only the lock, so the reason goes to the log. Without renewal,
+            # the callback may be the program's usual way to extend the lease.
+            options = self.watched._options
+            write = log.warning if options.auto_renew or options.max_hold_ms else log.info
+            write("lock %s: %s", _errors.quoted(self.watched.name), lib.respelled(self.text))
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
         before, lock._uses.contended = latest.pop(me, None), True
         # The callback asks about this lease, or about none if it is gone.

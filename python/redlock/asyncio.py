@@ -114,6 +114,7 @@ class _Limit:
 
     def __init__(self, lock: AwaitedLock, mutex: Mutex) -> None:
         self.lock, self.mutex, self.loss = lock, mutex, 0
+        self.ending = lock._ending(mutex)
         self.task: Any = asyncio.current_task()
         # Python 3.11 counts the calls of cancel(): there may be others.
         self.counts = hasattr(self.task, "uncancel")
@@ -131,8 +132,8 @@ class _Limit:
         if self.loss:
             others = self.counts and self.task.uncancel() > self.before
             if kind is None or (kind is asyncio.CancelledError and not others):
-                raise self.lock._lost(self.loss) from None
-            add_context(error, self.lock._lost(self.loss))
+                raise self.lock._lost(self.ending) from None
+            add_context(error, self.lock._lost(self.ending))
 
 
 class Lock(AwaitedLock):
@@ -155,7 +156,7 @@ class Lock(AwaitedLock):
             work.close()
             raise await self._why_not_held(mutex)
         limit = _Limit(self, mutex)
-        with limit, self._ending(mutex).told_to(limit.stop):
+        with limit, limit.ending.told_to(limit.stop):
             return await work
 
 

@@ -120,9 +120,9 @@ class Lock(AwaitedLock):
                     return result
         except Exception as error:
             if scope.cancel_called:
-                add_context(error, self._lost(ending.status))
+                add_context(error, self._lost(ending))
             raise
-        raise self._lost(ending.status)
+        raise self._lost(ending)
 
 
 class Client(AwaitedClient[Lock]):

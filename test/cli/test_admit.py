@@ -202,7 +202,7 @@ def test_servers_that_may_evict_the_lock_are_told_in_one_line(new_nodes):
 def test_such_nodes_have_no_vote_where_they_are_refused(blind):
     for option, said in [
         ("--unseen-failovers refuse",
-         "may go unnoticed: no permission for INFO (grant +info to its ACL user"),
+         "may go unnoticed: no permission for INFO. Next: grant +info to its ACL user"),
         ("--node-may-change", "no permission for INFO"),
     ]:
         result = redlock(f"run -n {option} a true")

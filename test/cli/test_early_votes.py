@@ -99,7 +99,7 @@ def test_a_server_without_memory_leaves_no_quorum(early: list[Server]) -> None:
     assert result.code == 69 and "2 of 3 nodes can vote, 3 needed until" in result.out
     assert redlock("status -q").code == 69
     result = redlock("run -n job true")
-    assert result.code == 69 and "3 of 3 needed" in result.err
+    assert result.code == 69 and "all nodes are needed" in result.err
 
 
 def test_once_outwaits_the_guard_if_a_majority_is_well(early: list[Server]) -> None:

@@ -45,7 +45,7 @@ def test_without_a_majority_it_ends_with_the_reason(new_nodes):
         server.end()
     result = redlock(f"{ONCE} down echo ran")
     assert (result.code, result.out) == (69, "")
-    assert "too few nodes can vote" in result.err and "Connection refused (start" in result.err
+    assert "too few nodes can vote" in result.err and "refused. Next: start" in result.err
 
 
 # The holder's other keys were on a server that is down, and on one that has restarted.
@@ -56,7 +56,7 @@ def test_a_machine_that_waited_behind_what_may_have_been_a_lease_does_not_run_th
     servers[0].ask("SET", "unsure", "another-machine", "PX", 2000)
     result = redlock(f"{ONCE} --ttl 3s --max-ttl 3s unsure echo again")
     assert (result.code, result.out) == (69, "")
-    assert "another machine may have held the lock and run the command" in result.err
+    assert "check whether it ran: another owner may have held the lock" in result.err
 
 
 def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):

@@ -47,13 +47,11 @@ TEST(bytes_are_shown_without_harm)
 	ck_assert_str_eq(text, "");
 }
 
-TEST(of_a_long_error_the_first_sentence_is_kept)
+TEST(an_error_is_followed_by_its_next_step)
 {
 	char text[200];
-	out_node_error(
-		text, sizeof text,
-		"NOREPLICAS Not enough good replicas to write. script: 842d, on @user_script:11.",
-		REDLOCK_NODE_ERROR_NOREPLICAS);
+	out_node_error(text, sizeof text, "NOREPLICAS Not enough good replicas to write.",
+		       REDLOCK_NODE_ERROR_NOREPLICAS);
 	ck_assert_ptr_nonnull(strstr(text, "to write (it refuses writes"));
 	out_node_error(text, sizeof text, "Another one. And more.", REDLOCK_NODE_ERROR_OTHER);
 	ck_assert_str_eq(text, "Another one. And more.");

@@ -42,20 +42,22 @@ def test_a_release_that_fails_does_not_hide_the_exit_code_of_the_command(nodes):
 @pytest.mark.parametrize(
     "right, ttl, code, said",
     [
-        ("pexpire", "1s", 79, "lock lost, command stopped: 127"),
+        ("pexpire", "1s", 79, "because too few nodes renewed it; 127"),
         ("del", "60s", 0, "not released on enough nodes, so it may stay held until its lease"),
     ],
 )
 def test_a_right_that_is_missing_after_the_start_is_named(new_nodes, right, ttl, code, said):
     new_nodes(3, f"user default on nopass ~* &* +@all -{right}", old=True)
-    # A loss is reported with the answers to the latest renewal. If that has only just been sent,
-    # there are none yet, and the message gives no reason at all: only such a run is repeated.
-    for attempt in range(15):
-        result = redlock(f"run -n --ttl {ttl} rights{attempt} sleep", "600" if code else "0")
-        assert result.code == code
-        if not result.err.endswith("lock lost, command stopped\n"):
-            break
+    result = redlock(f"run -n --ttl {ttl} rights sleep", "600" if code else "0")
+    assert result.code == code
     assert said in result.err and f"+{right}" in result.err
+
+
+def test_a_pause_of_redlock_itself_is_named_as_the_reason_of_a_loss(nodes):
+    script = 'kill -STOP "$1"; setsid -f sh -c "sleep 1.2; kill -CONT $1"; exec sleep 600'
+    result = shell('exec "$REDLOCK_TOOL" run --ttl 1s paused sh -c "$0" sh $$', script)
+    assert result.wait().code == 79
+    assert re.search("lock lost, command stopped: .*process was paused.* Next: ", result.err)
 
 
 def test_the_command_has_the_tools_streams_and_its_own_arguments(nodes):

@@ -13,7 +13,8 @@ from processes import PATIENCE_S, redlock, start, until
 from servers import Sentinel, Server
 
 RUN = "run -n --no-restart-guard"
-ADVICE = re.compile(r"the key format '(\S+)' belongs to the shard (\S+) \(list only that shard")
+ADVICE = re.compile(
+    r"the key format '(\S+)' belongs to the shard (\S+)(?: \(|\. Next: )list only that shard")
 # {redlock} is on the first shard. The key of the log-in and the lock "c" are on the second one.
 SLOTS = [range(0, 5461), range(5461, 10923), range(10923, 16384)]
 
@@ -154,7 +155,7 @@ def test_a_sentinel_is_recognised(
         result = redlock(line)
         said = result.out + result.err
         assert result.code == 69
-        assert "is a Sentinel, which keeps no locks (list independent masters" in said
+        assert re.search(r"a Sentinel, which keeps no locks( \(|\. Next: )list independent", said)
         assert "unknown command" not in said
 
 

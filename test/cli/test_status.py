@@ -132,5 +132,5 @@ def test_states_are_plain_words_in_the_table_and_keep_their_values_in_json(new_n
 def test_a_new_server_does_not_vote_yet_in_words_and_is_withheld_in_json(new_nodes):
     [new] = new_nodes(1)
     said = redlock("lock -n -v job").err
-    assert f"{new.address}: does not vote yet, " in said and "(1 does not vote yet;" in said
+    assert f"{new.address}: does not vote yet, " in said and "Next: wait for the startup" in said
     assert json.loads(redlock("lock -n --json job").out)["nodes"][0]["vote"] == "withheld"

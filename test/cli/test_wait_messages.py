@@ -111,7 +111,8 @@ def test_a_failure_names_each_cause_once_with_its_nodes(nodes):
     absent = f"redis://127.0.0.1:{port},redis://127.0.0.1:{port + 1}"
     result = redlock(f"lock -n {refusing(nodes)} --node {absent} few")
     assert result.code == 69
-    assert f"127.0.0.1:{port}, 127.0.0.1:{port + 1}: Connection refused (start" in result.err
+    assert f":{port}: unreachable, 127.0.0.1:{port + 1}: unreachable: Connection ref" in result.err
+    assert result.err.count("Connection refused") == result.err.count("Next: ") == 1
     # Programs may compare the message in JSON: it is as short as ever.
     result = redlock(f"run -n --json {refusing(nodes)} few true")
     told = "too few nodes can vote (1 unreachable; 1 of 1 needed)"
@@ -127,6 +128,8 @@ def test_a_command_that_cannot_be_run_comes_with_the_next_step(nodes, place):
         ("./job.sh", 127, "the interpreter on its '#!' line is missing"),
         ("/tmp", 126, "it is a directory"),
         ("no-such-program", 127, "not in PATH"),
+        ("'echo two words'", 127, "pass it to -c"),
+        ("'/bin/echo two words'", 127, "pass it to -c"),
     ]:
         result = redlock(f"run step {command}")
         assert result.code == code and said in result.err

@@ -111,7 +111,7 @@ fi
 wait "$threads"
 claim "threads: it fails, and no thread did the job" "$? $(said threads ': done')" = "1 0"
 claim "the holder was stopped" "$(said threads.error 'stopped, the lock is lost')" -eq 1
-claim "the others are told why" "$(said threads.error 'too few nodes can vote; .*unreachable')" -ge 1
+claim "the others are told why" "$(said threads.error 'too few nodes can vote .*unreachable')" -ge 1
 if [ -x "$examples/nightly" ]; then
 	wait "$nightly"
 	claim "nightly: the lock is lost on the way" "$? $(said nightly.error 'was lost')" = "79 1"

@@ -54,8 +54,9 @@ RIG_TEST(a_program_is_told_when_too_few_nodes_can_vote_and_when_enough_can_again
 	ck_assert_uint_eq(health.changes, 1);
 	server_kill(&rig.servers.at[1]);
 	loop_until(&rig.loop, is_ill, &health, "two nodes are dead");
-	ck_assert_msg(strstr(health.why, "too few nodes can vote; 127.0.0.1:") == health.why, "%s",
-		      health.why);
+	ck_assert_msg(strstr(health.why, "too few nodes can vote (2 of 3 needed); 127.0.0.1:") ==
+			      health.why,
+		      "%s", health.why);
 	ck_assert_msg(strstr(health.why, "Connection refused") != NULL, "%s", health.why);
 	server_start_again(&rig.servers.at[0], false);
 	loop_until(&rig.loop, is_well, &health, "a node is back");

@@ -51,8 +51,8 @@ START_TEST(a_lambda_is_told_of_the_end_of_a_lease_wherever_the_lock_has_moved)
 	}
 	until([&] { return status != 0; });
 	ck_assert_int_eq(status, REDLOCK_EEXPIRED);
-	ck_assert_str_eq(text.c_str(), "lock 'orders:17': the lease ran out");
-	ck_assert_msg(risk.find("lock 'orders:17': held for ") == 0, "%s", risk.c_str());
+	ck_assert_uint_eq(text.find("lock 'orders:17': the lease ran out, because it was not renewed"), 0);
+	ck_assert_msg(risk.find("lock 'orders:17': the lease expires soon") == 0, "%s", risk.c_str());
 	ck_assert(!job && !job.unlock());
 }
 END_TEST

@@ -303,8 +303,8 @@ static int do_peek(struct request *request)
 {
 	const struct redlock_resource *name = argument(request, "name")->values;
 	struct redlock_holder holder = {0};
-	int status = redlock_blocking_peek(subject(request, "client")->client, name->bytes,
-					   name->len, &holder);
+	int status = redlock_blocking_peek_ex(subject(request, "client")->client, name->bytes,
+					      name->len, &holder, &request->error);
 
 	fprintf(request->reply, " held=%d shared=%d remaining=%" PRId64, holder.held,
 		strcmp(holder.owner, REDLOCK_OWNER_READERS) == 0, holder.remaining_ms);
