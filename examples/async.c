@@ -67,8 +67,8 @@ static void stop_work(struct job *job)
 static void on_at_risk(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		       void *data)
 {
-	(void)lock, (void)status;
-	log_report("at risk", report->reason, report);
+	(void)lock;
+	log_report("at risk", status, report);
 	stop_work(data);
 }
 

@@ -39,7 +39,7 @@ await_status report '"in_line": *1'
 kill -TERM "$program"
 ends "SIGTERM cancels the wait" 1 '^not acquired: .*cancelled'
 start
-ends "a timeout names the nodes that another client holds" 1 '^not acquired: .*: held.*: held'
+ends "a timeout names the nodes that another client holds" 1 '^not acquired: .*:[0-9]*, .*: held'
 let_go
 
 start
@@ -67,7 +67,7 @@ ends "a job whose keys were deleted stops at the next renewal" 1 '^lost: .*no lo
 start
 await_first_step
 "$redlock" cluster stop --dir "$dir/nodes" >/dev/null
-ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: .*too few nodes can vote'
+ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: .*too few nodes renewed it'
 
 start
 ends "without nodes, the error names each of them" 1 'unreachable.*unreachable.*unreachable'
