@@ -14,7 +14,7 @@ const OF_SOCKETS = [
 ];
 // A wrong type of these would show only when the client connects.
 const TYPES = { servername: 'string', checkServerIdentity: 'function', minDHSize: 'number' };
-// enum rlk_tls_cause of lib/redis/node_error.h.
+// enum rlk_tls_cause of lib/redis/tls_failure.h.
 const OTHER = 1, NOT_SPOKEN = 2, VERSION = 3, WRONG_NAME = 4, UNKNOWN_CA = 5, SELF_SIGNED = 6, EXPIRED = 7, NOT_YET_VALID = 8;
 const ALERT = 0x100;
 const ALERTS = {

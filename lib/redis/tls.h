@@ -9,7 +9,7 @@
 #include <hiredis/async.h>
 #include <redlock/redlock.h>
 
-#include "node_error.h"
+#include "tls_failure.h"
 
 /* Many times the size of a system's bundle of authorities: a larger file was named by mistake. */
 #define RLK_TLS_FILE_MAX ((size_t)16 << 20)

@@ -70,7 +70,7 @@ HOST(tlsRenew) int host_tls_renew(char *why, size_t size);
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
 /* Is the handshake under way? */
 HOST(tlsWaits) int host_tls_waits(int socket);
-/* Before close(): returns an enum rlk_tls_cause of redis/node_error.h, plus these flags. With
+/* Before close(): returns an enum rlk_tls_cause of redis/tls_failure.h, plus these flags. With
  * RLK_TLS_WRONG_NAME, @names gets the expected name and then those of the certificate, each with
  * its NUL. */
 enum { RLK_HOST_TLS_IN_HANDSHAKE = 0x200, RLK_HOST_TLS_ASKED = 0x400 };

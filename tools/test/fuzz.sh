@@ -45,7 +45,7 @@ fuzz_build_32()
 	# The headers of Linux are the same for both processors.
 	clang -m32 -g -O1 -w -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all \
 		-Iinclude -Ilib -isystem "$include" -idirafter /usr/include/x86_64-linux-gnu \
-		test/fuzz/fuzz_reply.c lib/redis/{decode,inbox}.c \
+		test/fuzz/fuzz_reply.c lib/redis/{decode,inbox,node_error}.c \
 		"$hiredis"/{alloc,async,hiredis,net,read,sds}.c -o "$fuzz_dir/test/fuzz/fuzz_$1"
 }
 
