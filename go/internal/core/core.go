@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 175)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn255, m._on_node_alarm, m._gone, m._done, m.fn311, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn444, m.fn446, m.fn449, m.fn450, m.fn452, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn519, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn644, m.fn645, m._on_pong, m.fn646, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn662, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn696, m.fn697, m._on_checked, m._on_enrolled, m.fn739, m.fn740, m._on_greeted, m._on_subscribed, m.fn746, m.fn741, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn819, m.fn821, m._on_changed, m._on_peeked, m.fn835, m.fn836, m.fn837, m.fn839, m.fn840, m.fn841, m._strcmp, m.fn898, m.fn929, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn255, m._on_node_alarm, m._gone, m._done, m.fn311, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn444, m.fn446, m.fn449, m.fn450, m.fn452, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn519, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn644, m.fn645, m._on_pong, m.fn646, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn662, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn694, m.fn695, m._on_checked, m._on_enrolled, m.fn737, m.fn738, m._on_greeted, m._on_subscribed, m.fn744, m.fn739, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn819, m.fn821, m._on_changed, m._on_peeked, m.fn835, m.fn836, m.fn837, m.fn839, m.fn840, m.fn841, m._strcmp, m.fn898, m.fn929, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -66506,268 +66506,6 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 l0:
 	return v2
 }
-func (m *Module) _rlk_tls_failure_add_name(v0, v1, v2 int32) {
-	var v3, v4, v5, v6, v7, v8, v9 int32
-	t0 := m._strlen(v0 + i32(6))
-	v3 = t0
-	v4 = i32(0)
-	{
-		v5 = v0 + i32(134)
-		t1 := m._strlen(v5)
-		if t1 != v2 {
-			goto l0
-		}
-		t2 := m._memcmp(v1, v5, v2)
-		var p3 int32
-		if t2 == 0 {
-			p3 = 1
-		}
-		v4 = p3
-	}
-l0:
-	mem := m.memory
-	t4 := int32(mem[uint64(uint32(v0))+199])
-	mem[uint64(uint32(v0))+199] = byte(t4 | v4)
-	{
-		t5 := int32(mem[uint64(uint32(v0))+200])
-		if t5 != 0 {
-			return
-		}
-		if uint32(v3+v2) < uint32(i32(89)) {
-			goto l2
-		}
-		mem[uint64(uint32(v0))+200] = byte(i32(1))
-		v2 = i32(3)
-		v1 = i32(51510)
-	l2:
-		if v3 != 0 {
-			goto l3
-		}
-		v6 = i32(0)
-		goto l4
-	l3:
-		store16(mem, uint32(v0+v3+i32(6)), uint16(i32(8236)))
-		v6 = v3 + i32(2)
-	l4:
-		{
-			if v2 == 0 {
-				goto l5
-			}
-			v7 = v2 & i32(1)
-			if v2 != i32(1) {
-				goto l6
-			}
-			v2 = i32(0)
-			goto l7
-		l6:
-			v8 = v0 + v6
-			v9 = v2 & i32(-2)
-			v2 = i32(0)
-		l8:
-			{
-				v4 = v8 + v2
-				t6 := v4 + i32(6)
-				v3 = v1 + v2
-				t7 := int32(mem[uint32(v3)])
-				v5 = t7
-				p8 := v5
-				if uint32((v5+i32(-127))&i32(255)) < uint32(i32(162)) {
-					p8 = i32(63)
-				}
-				mem[uint32(t6)] = byte(p8)
-				t9 := int32(mem[uint32(v3+i32(1))])
-				t10 := v4 + i32(7)
-				v4 = t9
-				p11 := v4
-				if uint32((v4+i32(-127))&i32(255)) < uint32(i32(162)) {
-					p11 = i32(63)
-				}
-				mem[uint32(t10)] = byte(p11)
-				t12 := v9
-				v2 = v2 + i32(2)
-				if t12 != v2 {
-					goto l8
-				}
-			}
-			v6 = v6 + v2
-		l7:
-			if v7 == 0 {
-				goto l5
-			}
-			t13 := int32(mem[uint32(v1+v2)])
-			t14 := v0 + v6 + i32(6)
-			v2 = t13
-			p15 := v2
-			if uint32((v2+i32(-127))&i32(255)) < uint32(i32(162)) {
-				p15 = i32(63)
-			}
-			mem[uint32(t14)] = byte(p15)
-			v6 = v6 + i32(1)
-		}
-	l5:
-		mem[uint32(v0+v6+i32(6))] = byte(i32(0))
-	}
-}
-func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
-	var v2, v3, v4, v5 int32
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(80)
-	m.___stack_pointer = v2
-	v3 = v1 + i32(6)
-	mem := m.memory
-	{
-		t1 := int32(load32(mem, uint32(v1)))
-		v4 = t1
-		switch v4 + i32(-4) {
-		case 0:
-			v4 = v1 + i32(134)
-			{
-				t2 := int32(mem[uint64(uint32(v1))+199])
-				if t2 == 0 {
-					t6 := int32(mem[uint32(v3)])
-					v1 = t6
-					store32(mem, uint64(uint32(v2))+20, uint32(v4))
-					t8 := v2
-					p7 := i32(21132)
-					if v1 != 0 {
-						p7 = v3
-					}
-					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(28605), v2+i32(16))
-					mem = m.memory
-					goto l5
-				}
-				t3 := m._rlk_is_address(v4)
-				mem = m.memory
-				v1 = t3
-				store32(mem, uint64(uint32(v2))+36, uint32(v4))
-				t5 := v2
-				p4 := i32(43237)
-				if v1 != 0 {
-					p4 = i32(0xaaad)
-				}
-				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(28462), v2+i32(32))
-				mem = m.memory
-				goto l5
-			}
-		case 1:
-			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(51876), v2+i32(64))
-			mem = m.memory
-			goto l5
-		case 5:
-			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(29115), v2+i32(48))
-			mem = m.memory
-			goto l5
-		default:
-			{
-				t9 := int32(mem[uint64(uint32(v1))+5])
-				if t9 == 0 {
-					switch v4 + i32(-296) {
-					case 0:
-						v1 = i32(1)
-						v5 = i32(0x555b)
-						goto l13
-					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
-						goto l8
-					case 2, 3, 4, 5, 6, 8:
-						goto l9
-					case 30:
-						goto l10
-					case 72:
-						goto l11
-					case 76:
-						goto l7
-					default:
-						v1 = i32(11)
-						v5 = i32(21340)
-						switch v4 + i32(-2) {
-						case 0:
-							goto l13
-						case 1:
-							goto l10
-						case 4:
-							goto l14
-						case 5:
-							goto l15
-						case 6:
-							goto l16
-						default:
-							goto l8
-						}
-					}
-				}
-				switch v4 + i32(-296) {
-				case 0, 2, 76:
-					goto l7
-				case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
-					goto l8
-				case 3, 4, 5, 6, 8:
-					goto l9
-				case 30:
-					goto l10
-				case 72:
-					goto l11
-				default:
-					v1 = i32(11)
-					v5 = i32(21340)
-					switch v4 + i32(-2) {
-					case 0:
-						goto l13
-					case 1:
-						goto l10
-					case 4:
-						goto l14
-					case 5:
-						goto l15
-					case 6:
-						goto l16
-					default:
-						goto l8
-					}
-				}
-			}
-		l10:
-			v1 = i32(12)
-			v5 = i32(30834)
-			goto l13
-		l14:
-			v1 = i32(15)
-			v5 = i32(41117)
-			goto l13
-		l15:
-			v1 = i32(16)
-			v5 = i32(40904)
-			goto l13
-		l16:
-			v1 = i32(17)
-			v5 = i32(40400)
-			goto l13
-		l7:
-			v1 = i32(13)
-			v5 = i32(35221)
-			goto l13
-		l9:
-			v1 = i32(13)
-			v5 = i32(35171)
-			goto l13
-		l11:
-			v1 = i32(1)
-			v5 = i32(44450)
-			goto l13
-		l8:
-			v1 = i32(1)
-			v5 = v3
-		l13:
-			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(29265), v2)
-		}
-	}
-l5:
-	m.___stack_pointer = v2 + i32(80)
-}
 func (m *Module) _rlk_recheck_begin(v0 int32) {
 	var v1, v2 int32
 	mem := m.memory
@@ -67324,7 +67062,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn696(v0, v1, v2 int32) {
+func (m *Module) fn694(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -67403,7 +67141,7 @@ func (m *Module) fn696(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn697(v0, v1, v2 int32) {
+func (m *Module) fn695(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -67454,7 +67192,7 @@ func (m *Module) fn697(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(4016))))
 					if t11 != i64(0) {
-						t14 := m.fn698(v0, v3+i32(48))
+						t14 := m.fn696(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -67549,7 +67287,7 @@ func (m *Module) fn697(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn698(v0, v1 int32) int32 {
+func (m *Module) fn696(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -67727,7 +67465,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn698(v0, v3)
+				_ = m.fn696(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -69025,10 +68763,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn717(v0, v1, v2, v3, v4+i32(8))
+	m.fn715(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn717(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn715(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(832)
@@ -69315,7 +69053,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn717(v0, v1, v4, v5, v6+i32(8))
+	m.fn715(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -69351,7 +69089,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn717(v0, v1, v2, v6, v4+i32(8))
+	m.fn715(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_unasked(v0, v1, v2 int32) {
@@ -70317,7 +70055,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn739(v0, v1 int32) {
+func (m *Module) fn737(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -70361,7 +70099,7 @@ func (m *Module) fn739(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn740(v0, v1 int32) {
+func (m *Module) fn738(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -70409,7 +70147,7 @@ func (m *Module) fn740(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn741(v0 int32) {
+func (m *Module) fn739(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -71138,7 +70876,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(149)))
 }
-func (m *Module) fn746(v0 int32, v1 int64) {
+func (m *Module) fn744(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -71188,6 +70926,268 @@ l2:
 	t8 := int32(load32(mem, uint64(uint32(v6))+4))
 	m._rlk_node_unsubscribed(t8, v4, v2+i32(8)|i32(4))
 	m.___stack_pointer = v2 + i32(208)
+}
+func (m *Module) _rlk_tls_failure_add_name(v0, v1, v2 int32) {
+	var v3, v4, v5, v6, v7, v8, v9 int32
+	t0 := m._strlen(v0 + i32(6))
+	v3 = t0
+	v4 = i32(0)
+	{
+		v5 = v0 + i32(134)
+		t1 := m._strlen(v5)
+		if t1 != v2 {
+			goto l0
+		}
+		t2 := m._memcmp(v1, v5, v2)
+		var p3 int32
+		if t2 == 0 {
+			p3 = 1
+		}
+		v4 = p3
+	}
+l0:
+	mem := m.memory
+	t4 := int32(mem[uint64(uint32(v0))+199])
+	mem[uint64(uint32(v0))+199] = byte(t4 | v4)
+	{
+		t5 := int32(mem[uint64(uint32(v0))+200])
+		if t5 != 0 {
+			return
+		}
+		if uint32(v3+v2) < uint32(i32(89)) {
+			goto l2
+		}
+		mem[uint64(uint32(v0))+200] = byte(i32(1))
+		v2 = i32(3)
+		v1 = i32(51510)
+	l2:
+		if v3 != 0 {
+			goto l3
+		}
+		v6 = i32(0)
+		goto l4
+	l3:
+		store16(mem, uint32(v0+v3+i32(6)), uint16(i32(8236)))
+		v6 = v3 + i32(2)
+	l4:
+		{
+			if v2 == 0 {
+				goto l5
+			}
+			v7 = v2 & i32(1)
+			if v2 != i32(1) {
+				goto l6
+			}
+			v2 = i32(0)
+			goto l7
+		l6:
+			v8 = v0 + v6
+			v9 = v2 & i32(-2)
+			v2 = i32(0)
+		l8:
+			{
+				v4 = v8 + v2
+				t6 := v4 + i32(6)
+				v3 = v1 + v2
+				t7 := int32(mem[uint32(v3)])
+				v5 = t7
+				p8 := v5
+				if uint32((v5+i32(-127))&i32(255)) < uint32(i32(162)) {
+					p8 = i32(63)
+				}
+				mem[uint32(t6)] = byte(p8)
+				t9 := int32(mem[uint32(v3+i32(1))])
+				t10 := v4 + i32(7)
+				v4 = t9
+				p11 := v4
+				if uint32((v4+i32(-127))&i32(255)) < uint32(i32(162)) {
+					p11 = i32(63)
+				}
+				mem[uint32(t10)] = byte(p11)
+				t12 := v9
+				v2 = v2 + i32(2)
+				if t12 != v2 {
+					goto l8
+				}
+			}
+			v6 = v6 + v2
+		l7:
+			if v7 == 0 {
+				goto l5
+			}
+			t13 := int32(mem[uint32(v1+v2)])
+			t14 := v0 + v6 + i32(6)
+			v2 = t13
+			p15 := v2
+			if uint32((v2+i32(-127))&i32(255)) < uint32(i32(162)) {
+				p15 = i32(63)
+			}
+			mem[uint32(t14)] = byte(p15)
+			v6 = v6 + i32(1)
+		}
+	l5:
+		mem[uint32(v0+v6+i32(6))] = byte(i32(0))
+	}
+}
+func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
+	var v2, v3, v4, v5 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(80)
+	m.___stack_pointer = v2
+	v3 = v1 + i32(6)
+	mem := m.memory
+	{
+		t1 := int32(load32(mem, uint32(v1)))
+		v4 = t1
+		switch v4 + i32(-4) {
+		case 0:
+			v4 = v1 + i32(134)
+			{
+				t2 := int32(mem[uint64(uint32(v1))+199])
+				if t2 == 0 {
+					t6 := int32(mem[uint32(v3)])
+					v1 = t6
+					store32(mem, uint64(uint32(v2))+20, uint32(v4))
+					t8 := v2
+					p7 := i32(21132)
+					if v1 != 0 {
+						p7 = v3
+					}
+					store32(mem, uint64(uint32(t8))+16, uint32(p7))
+					m._rlk_node_error_set(v0, i32(14), i32(28605), v2+i32(16))
+					mem = m.memory
+					goto l5
+				}
+				t3 := m._rlk_is_address(v4)
+				mem = m.memory
+				v1 = t3
+				store32(mem, uint64(uint32(v2))+36, uint32(v4))
+				t5 := v2
+				p4 := i32(43237)
+				if v1 != 0 {
+					p4 = i32(0xaaad)
+				}
+				store32(mem, uint64(uint32(t5))+32, uint32(p4))
+				m._rlk_node_error_set(v0, i32(14), i32(28462), v2+i32(32))
+				mem = m.memory
+				goto l5
+			}
+		case 1:
+			store32(mem, uint64(uint32(v2))+64, uint32(v3))
+			m._rlk_node_error_set(v0, i32(15), i32(51876), v2+i32(64))
+			mem = m.memory
+			goto l5
+		case 5:
+			store32(mem, uint64(uint32(v2))+48, uint32(v3))
+			m._rlk_node_error_set(v0, i32(1), i32(29115), v2+i32(48))
+			mem = m.memory
+			goto l5
+		default:
+			{
+				t9 := int32(mem[uint64(uint32(v1))+5])
+				if t9 == 0 {
+					switch v4 + i32(-296) {
+					case 0:
+						v1 = i32(1)
+						v5 = i32(0x555b)
+						goto l13
+					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
+						goto l8
+					case 2, 3, 4, 5, 6, 8:
+						goto l9
+					case 30:
+						goto l10
+					case 72:
+						goto l11
+					case 76:
+						goto l7
+					default:
+						v1 = i32(11)
+						v5 = i32(21340)
+						switch v4 + i32(-2) {
+						case 0:
+							goto l13
+						case 1:
+							goto l10
+						case 4:
+							goto l14
+						case 5:
+							goto l15
+						case 6:
+							goto l16
+						default:
+							goto l8
+						}
+					}
+				}
+				switch v4 + i32(-296) {
+				case 0, 2, 76:
+					goto l7
+				case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
+					goto l8
+				case 3, 4, 5, 6, 8:
+					goto l9
+				case 30:
+					goto l10
+				case 72:
+					goto l11
+				default:
+					v1 = i32(11)
+					v5 = i32(21340)
+					switch v4 + i32(-2) {
+					case 0:
+						goto l13
+					case 1:
+						goto l10
+					case 4:
+						goto l14
+					case 5:
+						goto l15
+					case 6:
+						goto l16
+					default:
+						goto l8
+					}
+				}
+			}
+		l10:
+			v1 = i32(12)
+			v5 = i32(30834)
+			goto l13
+		l14:
+			v1 = i32(15)
+			v5 = i32(41117)
+			goto l13
+		l15:
+			v1 = i32(16)
+			v5 = i32(40904)
+			goto l13
+		l16:
+			v1 = i32(17)
+			v5 = i32(40400)
+			goto l13
+		l7:
+			v1 = i32(13)
+			v5 = i32(35221)
+			goto l13
+		l9:
+			v1 = i32(13)
+			v5 = i32(35171)
+			goto l13
+		l11:
+			v1 = i32(1)
+			v5 = i32(44450)
+			goto l13
+		l8:
+			v1 = i32(1)
+			v5 = v3
+		l13:
+			store32(mem, uint32(v2), uint32(v5))
+			m._rlk_node_error_set(v0, v1, i32(29265), v2)
+		}
+	}
+l5:
+	m.___stack_pointer = v2 + i32(80)
 }
 func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
