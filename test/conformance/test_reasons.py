@@ -13,6 +13,21 @@ from servers import count
 pytestmark = pytest.mark.parametrize("permits", [None, 1], ids=["lock", "permit"])
 
 
+@pytest.fixture
+def client(connect, servers):
+    """A client that has logged in to all servers, and not just to a quorum."""
+    opened = connect()
+
+    def reaches_all():
+        lock = opened.acquire("connected")
+        copies = count(servers, "connected")
+        lock.release()
+        return copies == len(servers)
+
+    until(reaches_all)
+    return opened
+
+
 def warning(lock):
     """Python passes no message to on_at_risk, and logs it instead."""
     return lock.event("alarm").text or lock.program.warnings("expires soon")[0]
