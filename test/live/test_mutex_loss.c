@@ -124,9 +124,9 @@ RIG_TEST(an_unlock_that_discovers_the_expiry_explains_it_too, rig_3)
 
 	rig.options.allocator = &allocator;
 	hold(0, 1500, unlock_too_late);
-	rig_do("CONFIG SET min-replicas-to-write 1");
+	rig_do("ACL SETUSER default -pttl");
 	ck_assert_int_eq(redlock_mutex_extend(mutex, NULL), REDLOCK_ENOQUORUM);
-	rig_do("CONFIG SET min-replicas-to-write 0");
+	rig_do("ACL SETUSER default +pttl");
 	expect_completion(REDLOCK_EEXPIRED);
 	redlock_mutex_extend(mutex, &error);
 	expect_loss(&error, REDLOCK_EEXPIRED);
