@@ -94,7 +94,8 @@ class Client {
     if (this.#machine.fault) return this.#machine.fault;
     const { exports } = this.#machine;
     const code = this.#code(exports.errorStatus()), text = this.#machine.text(exports.errorText()) + this.#machine.takeHint();
-    return { code, text: code === 'EINVAL' || code === 'EUNSUPPORTED' ? respell(text, isOption, this.#files) : text, servers: [] };
+    const isOfArgument = code === 'EINVAL' || code === 'EUNSUPPORTED';
+    return { code, text: isOfArgument ? respell(text, isOption, this.#files) : respellOptions(text, isOption), servers: [] };
   }
 
   /** Returns the texts, which the caller releases when the library has copied them. */

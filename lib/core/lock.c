@@ -155,6 +155,11 @@ int rlk_lock_leave(struct rlk_lock *lock)
 	return 0;
 }
 
+void rlk_lock_check_expiry(struct rlk_lock *lock)
+{
+	end_if_over(lock, rlk_now(lock->cluster));
+}
+
 int rlk_lock_cancel(struct rlk_lock *lock)
 {
 	if (!rlk_lock_wants(lock) && !lock->user_extends && !lock->adoption_untold) {

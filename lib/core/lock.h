@@ -197,6 +197,8 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell);
 /* End the hold at once, and leave the lease on the nodes. Nothing is told. */
 int rlk_lock_leave(struct rlk_lock *lock);
 int rlk_lock_cancel(struct rlk_lock *lock);
+/* If the lease has expired, record its loss now instead of waiting for its alarm. */
+void rlk_lock_check_expiry(struct rlk_lock *lock);
 /* The user is about to be told of @news, with @status. Call this if the core's own status was 0:
  * a lease that the user never hears of is given up. */
 void rlk_lock_told(struct rlk_lock *lock, enum rlk_event news, int status);

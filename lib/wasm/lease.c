@@ -10,9 +10,11 @@
  *   operation fails with the reason. Otherwise the library would treat it as an operation by token,
  *   and apply it to the keys of the next holder. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "../client/drain.h"
 #include "../client/explain.h"
+#include "../client/lock_handle.h"
 #include "../client/report.h"
 #include "../core/list.h"
 #include "../lock/handle.h"
@@ -32,6 +34,7 @@ struct rlk_lease {
 	bool on_waiting;  /* The program has set that option. If not, waiter is used. */
 	struct rlk_waiter waiter;
 	int end_status;		      /* Why it is no longer held. */
+	char *loss_text;	      /* The explanation of LOST, or NULL. */
 	struct rlk_lease *next, **at; /* In the unconfirmed list; otherwise at is NULL. */
 };
 
@@ -118,6 +121,12 @@ static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,
 		}
 	} else if (event == LOST || event == RELEASED) {
 		lease->end_status = event == LOST ? status : REDLOCK_EEXPIRED;
+	}
+	if (event == LOST && lease->loss_text == NULL) {
+		struct redlock_error why;
+
+		rlk_explain(&why, rlk_client_here, NULL, 0, status, report);
+		lease->loss_text = strdup(why.text);
 	}
 	/* An AbortSignal or a context fires only once, so save it for a loss that is due. */
 	if (event != AT_RISK || rlk_held(lease)) {
@@ -207,6 +216,22 @@ static int start_lock(struct rlk_lease *lease, enum rlk_operation what)
 				: redlock_release(lease->lock, on_released, lease);
 }
 
+/* Set the error of an operation that cannot start. A busy program may get here before the alarm of
+ * its expired lease has fired, and still has to learn why the lease was lost. */
+static int refuse(struct rlk_lease *lease, int status)
+{
+	struct redlock_lock *current = rlk_lock_current(lease->lock);
+
+	if (status == REDLOCK_EEXPIRED && current != NULL) {
+		rlk_lock_check_expiry(&current->core);
+		rlk_cluster_deliver(&rlk_client_here->cluster);
+	}
+	return rlk_error(&rlk_error_now, status, "%s",
+			 status == lease->end_status && lease->loss_text != NULL
+				 ? lease->loss_text
+				 : rlk_drain_strerror(rlk_client_here, status));
+}
+
 /* Start an operation. The host is notified of its result only if this returns 0. */
 EXPORT(start) int rlk_start(struct rlk_lease *lease, enum rlk_operation what)
 {
@@ -216,8 +241,7 @@ EXPORT(start) int rlk_start(struct rlk_lease *lease, enum rlk_operation what)
 		status = start_lock(lease, what);
 	}
 	if (status != 0) {
-		return rlk_error(&rlk_error_now, status, "%s",
-				 rlk_drain_strerror(rlk_client_here, status));
+		return refuse(lease, status);
 	}
 	lease->pending++;
 	if (what == ACQUIRE && !lease->on_waiting) {
@@ -244,8 +268,10 @@ EXPORT(leave) int rlk_leave(struct rlk_lease *lease)
 {
 	int status = rlk_ending(lease);
 
-	return rlk_error_of_status(&rlk_error_now,
-				   status != 0 ? status : redlock_leave(lease->lock));
+	if (status == 0) {
+		status = redlock_leave(lease->lock);
+	}
+	return status == 0 ? 0 : refuse(lease, status);
 }
 
 EXPORT(drop) void rlk_drop(struct rlk_lease *lease)
@@ -258,6 +284,7 @@ EXPORT(drop) void rlk_drop(struct rlk_lease *lease)
 	rlk_confirm(lease); /* Only to remove it from the list. */
 	rlk_waiter_remove(&lease->waiter);
 	redlock_lock_free(lease->lock);
+	free(lease->loss_text);
 	lease->dropped = true;
 	if (lease->pending == 0) {
 		free(lease);

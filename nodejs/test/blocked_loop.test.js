@@ -74,6 +74,16 @@ describe('a program that was busy for longer than its lease is told before it go
     assert.match(await client.metrics(), /^redlock_losses_total\S* 2$/m);
   });
 
+  it('and the next operation fails with the reason', async (t) => {
+    const client = clientOf(t, servers);
+    const cases = [['release', {}], ['extend', { permits: 2 }], ['release', { shared: true }], ['leave', {}]];
+    const locks = await Promise.all(cases.map(([, options], i) =>
+      client.acquire(`reason ${i}`, { ttl: 600, renew: true, ...options })));
+    work(750);
+    await Promise.all(cases.map(([operation], i) =>
+      assert.rejects(locks[i][operation](), { code: 'EEXPIRED', message: /because this process was paused/ })));
+  });
+
   it('and using() rejects', async (t) => {
     const client = clientOf(t, servers);
     await assert.rejects(client.using('using', { ttl: 300 }, () => work(400)),
