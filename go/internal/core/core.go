@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 175)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn255, m._on_node_alarm, m._gone, m._done, m.fn311, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn444, m.fn446, m.fn449, m.fn450, m.fn452, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn519, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn644, m.fn645, m._on_pong, m.fn646, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn662, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn694, m.fn695, m._on_checked, m._on_enrolled, m.fn737, m.fn738, m._on_greeted, m._on_subscribed, m.fn744, m.fn739, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn819, m.fn821, m._on_changed, m._on_peeked, m.fn835, m.fn836, m.fn837, m.fn839, m.fn840, m.fn841, m._strcmp, m.fn898, m.fn929, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn255, m._on_node_alarm, m._gone, m._done, m.fn311, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn445, m.fn447, m.fn450, m.fn451, m.fn453, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn520, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_lookups_answered, m._on_disconnect, m._on_connect, m._on_patience, m._on_vanished, m._on_ready, m._rlk_link_heard_list, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn645, m.fn646, m._on_pong, m.fn647, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn663, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn695, m.fn696, m._on_checked, m._on_enrolled, m.fn738, m.fn739, m._on_greeted, m._on_subscribed, m.fn745, m.fn740, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn820, m.fn822, m._on_changed, m._on_peeked, m.fn836, m.fn837, m.fn838, m.fn840, m.fn841, m.fn842, m._strcmp, m.fn899, m.fn930, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -32035,6 +32035,42 @@ l0:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
 }
+func (m *Module) _rlk_lock_check_expiry(v0 int32) {
+	var v1, v2 int32
+	var v3 int64
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(32)
+	m.___stack_pointer = v1
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+208))
+	v2 = t1
+	t2 := int32(load32(mem, uint64(uint32(v2))+4))
+	t3 := int32(load32(mem, uint32(v2)))
+	t4 := int32(load32(mem, uint32(t3)))
+	t5 := m.t0[uint(t4)].(func(int32) int64)(t2)
+	mem = m.memory
+	v3 = t5
+	{
+		t6 := int64(load64(mem, uint64(uint32(v0))+200))
+		if uint64(t6+i64(-1)) >= uint64(v3) {
+			goto l0
+		}
+		m._rlk_lease_alarm(v1+i32(16), v0, v3)
+		mem = m.memory
+		t7 := int64(load64(mem, uint64(uint32(v1))+16))
+		t8 := v1
+		v3 = t7
+		store64(mem, uint64(uint32(t8))+24, uint64(v3))
+		if int32(v3) == 0 {
+			goto l0
+		}
+		t9 := int64(load64(mem, uint64(uint32(v1))+24))
+		store64(mem, uint64(uint32(v1))+8, uint64(t9))
+		m._rlk_lock_carry_out(v0, v1+i32(8))
+	}
+l0:
+	m.___stack_pointer = v1 + i32(32)
+}
 func (m *Module) _rlk_lock_cancel(v0 int32) int32 {
 	var v1 int32
 	t0 := m.___stack_pointer
@@ -32183,7 +32219,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(41336), i32(42139), i32(200), i32(38637))
+		m.___assert_fail(i32(41336), i32(42139), i32(205), i32(38637))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -43187,7 +43223,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(62)))
 }
-func (m *Module) fn444(v0 int32, v1 int64) {
+func (m *Module) fn445(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -43431,7 +43467,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn446(v0 int32, v1 int64) {
+func (m *Module) fn447(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -43669,7 +43705,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn449(v0, v1, v2 int32) {
+func (m *Module) fn450(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -43689,7 +43725,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn450(v0, v1, v2, v3 int32) {
+func (m *Module) fn451(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -43942,7 +43978,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(66)))
 }
-func (m *Module) fn452(v0 int32, v1 int64) {
+func (m *Module) fn453(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8 int64
 	mem := m.memory
@@ -46690,7 +46726,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t58 := m.fn473(v0+i32(224), v3)
+						t58 := m.fn474(v0+i32(224), v3)
 						mem = m.memory
 						if t58 != 0 {
 							goto l20
@@ -46735,7 +46771,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t66 := m.fn473(v0+i32(224), v3)
+					t66 := m.fn474(v0+i32(224), v3)
 					mem = m.memory
 					if t66 != 0 {
 						goto l20
@@ -46775,7 +46811,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t73 := m.fn473(v0+i32(224), v3)
+			t73 := m.fn474(v0+i32(224), v3)
 			mem = m.memory
 			if t73 == 0 {
 				goto l20
@@ -46787,7 +46823,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn473(v0, v1 int32) int32 {
+func (m *Module) fn474(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -47195,7 +47231,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn473(v0+i32(224), v5)
+			t24 := m.fn474(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -50982,7 +51018,7 @@ l1:
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn519(v0 int32) {
+func (m *Module) fn520(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -61447,7 +61483,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn644(v0, v1 int32) {
+func (m *Module) fn645(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -61467,7 +61503,7 @@ func (m *Module) fn644(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn645(v0, v1 int32) {
+func (m *Module) fn646(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -61502,7 +61538,7 @@ func (m *Module) fn645(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn646(v0 int32) {
+func (m *Module) fn647(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -63583,7 +63619,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(352), v2)
 }
-func (m *Module) fn662(v0 int32, v1 int64) {
+func (m *Module) fn663(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -67062,7 +67098,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn694(v0, v1, v2 int32) {
+func (m *Module) fn695(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -67141,7 +67177,7 @@ func (m *Module) fn694(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn695(v0, v1, v2 int32) {
+func (m *Module) fn696(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -67192,7 +67228,7 @@ func (m *Module) fn695(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(4016))))
 					if t11 != i64(0) {
-						t14 := m.fn696(v0, v3+i32(48))
+						t14 := m.fn697(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -67287,7 +67323,7 @@ func (m *Module) fn695(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn696(v0, v1 int32) int32 {
+func (m *Module) fn697(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -67465,7 +67501,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn696(v0, v3)
+				_ = m.fn697(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -68763,10 +68799,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn715(v0, v1, v2, v3, v4+i32(8))
+	m.fn716(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn715(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn716(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(832)
@@ -69053,7 +69089,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn715(v0, v1, v4, v5, v6+i32(8))
+	m.fn716(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -69089,7 +69125,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn715(v0, v1, v2, v6, v4+i32(8))
+	m.fn716(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_unasked(v0, v1, v2 int32) {
@@ -70055,7 +70091,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn737(v0, v1 int32) {
+func (m *Module) fn738(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -70099,7 +70135,7 @@ func (m *Module) fn737(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn738(v0, v1 int32) {
+func (m *Module) fn739(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -70147,7 +70183,7 @@ func (m *Module) fn738(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn739(v0 int32) {
+func (m *Module) fn740(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -70876,7 +70912,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(149)))
 }
-func (m *Module) fn744(v0 int32, v1 int64) {
+func (m *Module) fn745(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -77682,7 +77718,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+71860))
 	_ = m._redlock_client_close(t0, i32(156), i32(0))
 }
-func (m *Module) fn819(v0, v1, v2, v3 int32) {
+func (m *Module) fn820(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -77691,7 +77727,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(70832), t1)
 	return t2
 }
-func (m *Module) fn821(v0, v1, v2, v3 int32) {
+func (m *Module) fn822(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -77952,24 +77988,24 @@ func (m *Module) Xconfirm(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+52))
+		t0 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t0
 		if v1 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+48))
+		t1 := int32(load32(mem, uint64(uint32(v0))+52))
 		store32(mem, uint32(v1), uint32(t1))
 		{
-			t2 := int32(load32(mem, uint64(uint32(v0))+48))
+			t2 := int32(load32(mem, uint64(uint32(v0))+52))
 			v1 = t2
 			if v1 == 0 {
 				goto l1
 			}
-			t3 := int32(load32(mem, uint64(uint32(v0))+52))
-			store32(mem, uint64(uint32(v1))+52, uint32(t3))
+			t3 := int32(load32(mem, uint64(uint32(v0))+56))
+			store32(mem, uint64(uint32(v1))+56, uint32(t3))
 		}
 	l1:
-		store32(mem, uint64(uint32(v0))+52, uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
 	}
 }
 func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
@@ -78074,7 +78110,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			goto l0
 		}
 		v2 = v0 + i32(8) | i32(4)
-	l3:
+	l4:
 		{
 			{
 				t2 := int32(load32(mem, uint32(v1)))
@@ -78098,19 +78134,32 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 				}
 			l2:
 				store32(mem, uint64(uint32(v1))+44, uint32(i32(-10)))
-				t6 := int32(load32(mem, uint64(uint32(v1))+4))
-				v3 = t6
-				t7 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
-				_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
+				{
+					t6 := int32(load32(mem, uint64(uint32(v1))+48))
+					if t6 != 0 {
+						goto l3
+					}
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
+					mem = m.memory
+					t9 := m._strdup(v2)
+					mem = m.memory
+					store32(mem, uint64(uint32(v1))+48, uint32(t9))
+				}
+			l3:
+				t10 := int32(load32(mem, uint64(uint32(v1))+4))
+				v3 = t10
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
 				mem = m.memory
 			}
 		l1:
-			t9 := int32(load32(mem, uint64(uint32(v1))+48))
-			v1 = t9
+			t13 := int32(load32(mem, uint64(uint32(v1))+52))
+			v1 = t13
 			if v1 != 0 {
-				goto l3
+				goto l4
 			}
 		}
 	}
@@ -78126,7 +78175,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	{
 		{
 			{
-				t1 := m._calloc(i32(1), i32(56))
+				t1 := m._calloc(i32(1), i32(64))
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
@@ -78247,29 +78296,48 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn835(v0, v1, v2, v3 int32) {
+func (m *Module) fn836(v0, v1, v2, v3 int32) {
+	var v4 int32
+	t0 := m.___stack_pointer
+	v4 = t0 - i32(1040)
+	m.___stack_pointer = v4
 	mem := m.memory
 	{
 		{
-			t0 := int32(mem[uint64(uint32(v3))+21])
-			if t0 == 0 {
+			t1 := int32(mem[uint64(uint32(v3))+21])
+			if t1 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint64(uint32(v3))+16))
-			if t1 != 0 {
-				return
+			t2 := int32(load32(mem, uint64(uint32(v3))+16))
+			if t2 != 0 {
+				goto l1
 			}
 			m._free(v3)
 			mem = m.memory
-			return
+			goto l1
 		}
 	l0:
 		store32(mem, uint64(uint32(v3))+44, uint32(v1))
-		t2 := int32(load32(mem, uint64(uint32(v3))+4))
-		m._rlk_notify(t2, i32(4), v1, v2)
+		{
+			t3 := int32(load32(mem, uint64(uint32(v3))+48))
+			if t3 != 0 {
+				goto l2
+			}
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
+			mem = m.memory
+			t6 := m._strdup(v4 + i32(8) | i32(4))
+			mem = m.memory
+			store32(mem, uint64(uint32(v3))+48, uint32(t6))
+		}
+	l2:
+		t7 := int32(load32(mem, uint64(uint32(v3))+4))
+		m._rlk_notify(t7, i32(4), v1, v2)
 	}
+l1:
+	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn836(v0, v1, v2, v3 int32) {
+func (m *Module) fn837(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -78296,7 +78364,7 @@ func (m *Module) fn836(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn837(v0, v1, v2, v3 int32) {
+func (m *Module) fn838(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -78371,39 +78439,73 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				goto l6
 			}
 		l1:
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
-			t15 := m._rlk_drain_strerror(t14, v3)
+			t14 := int32(load32(mem, uint32(v0)))
+			t15 := m._rlk_lock_current(t14)
 			mem = m.memory
-			store32(mem, uint32(v2), uint32(t15))
-			t16 := m._rlk_error(i32(70832), v3, i32(29265), v2)
+			v1 = t15
+			{
+				if v3 != i32(-7) {
+					goto l7
+				}
+				if v1 == 0 {
+					goto l7
+				}
+				m._rlk_lock_check_expiry(v1 + i32(80))
+				mem = m.memory
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+				_ = m._rlk_cluster_deliver(t16 + i32(280))
+				mem = m.memory
+			}
+		l7:
+			{
+				{
+					t18 := int32(load32(mem, uint64(uint32(v0))+44))
+					if t18 != v3 {
+						goto l8
+					}
+					t19 := int32(load32(mem, uint64(uint32(v0))+48))
+					v0 = t19
+					if v0 != 0 {
+						goto l9
+					}
+				}
+			l8:
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+				t21 := m._rlk_drain_strerror(t20, v3)
+				mem = m.memory
+				v0 = t21
+			}
+		l9:
+			store32(mem, uint32(v2), uint32(v0))
+			t22 := m._rlk_error(i32(70832), v3, i32(29265), v2)
 			mem = m.memory
-			v3 = t16
-			goto l7
+			v3 = t22
+			goto l10
 		}
 	l6:
-		t17 := int32(load32(mem, uint64(uint32(v0))+16))
-		store32(mem, uint64(uint32(v0))+16, uint32(t17+i32(1)))
+		t23 := int32(load32(mem, uint64(uint32(v0))+16))
+		store32(mem, uint64(uint32(v0))+16, uint32(t23+i32(1)))
 		v3 = i32(0)
 		switch v1 {
 		default:
-			goto l7
+			goto l10
 		case 0:
-			t18 := int32(mem[uint64(uint32(v0))+22])
-			if t18 != 0 {
-				goto l7
+			t24 := int32(mem[uint64(uint32(v0))+22])
+			if t24 != 0 {
+				goto l10
 			}
 			m._rlk_waiter_add(v0 + i32(24))
 			mem = m.memory
-			goto l7
+			goto l10
 		case 2:
 			store32(mem, uint64(uint32(v0))+44, uint32(i32(-3)))
 		}
 	}
-l7:
+l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn839(v0, v1, v2, v3 int32) {
+func (m *Module) fn840(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -78439,7 +78541,7 @@ func (m *Module) fn839(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn840(v0, v1, v2, v3 int32) {
+func (m *Module) fn841(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -78469,15 +78571,15 @@ func (m *Module) fn840(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+52, uint32(i32(71864)))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(71864)))
 			t4 := int32(load32(mem, uint64(uint32(i32(0)))+71864))
 			t5 := v3
 			v4 = t4
-			store32(mem, uint64(uint32(t5))+48, uint32(v4))
+			store32(mem, uint64(uint32(t5))+52, uint32(v4))
 			if v4 == 0 {
 				goto l3
 			}
-			store32(mem, uint64(uint32(v4))+52, uint32(v3+i32(48)))
+			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
 			store32(mem, uint64(uint32(i32(0)))+71864, uint32(v3))
 		}
@@ -78486,7 +78588,7 @@ func (m *Module) fn840(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn841(v0, v1, v2, v3 int32) {
+func (m *Module) fn842(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -78521,44 +78623,96 @@ func (m *Module) Xexpire(v0 int32) {
 	m._rlk_lock_time_out(t0)
 }
 func (m *Module) Xleave(v0 int32) int32 {
-	var v1 int32
+	var v1, v2, v3 int32
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(16)
+	m.___stack_pointer = v1
 	mem := m.memory
 	{
 		{
-			t0 := int32(mem[uint64(uint32(v0))+20])
-			if t0 == 0 {
-				goto l0
+			{
+				t1 := int32(mem[uint64(uint32(v0))+20])
+				if t1 == 0 {
+					goto l0
+				}
+				t2 := int32(load32(mem, uint32(v0)))
+				t3 := m._redlock_lock_held(t2)
+				mem = m.memory
+				if t3 != 0 {
+					goto l0
+				}
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+				_ = m._rlk_cluster_deliver(t4 + i32(280))
+				mem = m.memory
+				t6 := int32(load32(mem, uint64(uint32(v0))+44))
+				v2 = t6
+				if v2 != 0 {
+					goto l1
+				}
 			}
-			t1 := int32(load32(mem, uint32(v0)))
-			t2 := m._redlock_lock_held(t1)
+		l0:
+			t7 := int32(load32(mem, uint32(v0)))
+			t8 := m._redlock_leave(t7)
 			mem = m.memory
-			if t2 != 0 {
-				goto l0
-			}
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
-			_ = m._rlk_cluster_deliver(t3 + i32(280))
-			mem = m.memory
-			t5 := int32(load32(mem, uint64(uint32(v0))+44))
-			v1 = t5
-			if v1 != 0 {
+			v2 = t8
+			if v2 != 0 {
 				goto l1
 			}
+			v0 = i32(0)
+			goto l2
 		}
-	l0:
-		t6 := int32(load32(mem, uint32(v0)))
-		t7 := m._redlock_leave(t6)
-		v1 = t7
+	l1:
+		t9 := int32(load32(mem, uint32(v0)))
+		t10 := m._rlk_lock_current(t9)
+		mem = m.memory
+		v3 = t10
+		{
+			if v2 != i32(-7) {
+				goto l3
+			}
+			if v3 == 0 {
+				goto l3
+			}
+			m._rlk_lock_check_expiry(v3 + i32(80))
+			mem = m.memory
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+			_ = m._rlk_cluster_deliver(t11 + i32(280))
+			mem = m.memory
+		}
+	l3:
+		{
+			{
+				t13 := int32(load32(mem, uint64(uint32(v0))+44))
+				if t13 != v2 {
+					goto l4
+				}
+				t14 := int32(load32(mem, uint64(uint32(v0))+48))
+				v0 = t14
+				if v0 != 0 {
+					goto l5
+				}
+			}
+		l4:
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+71860))
+			t16 := m._rlk_drain_strerror(t15, v2)
+			mem = m.memory
+			v0 = t16
+		}
+	l5:
+		store32(mem, uint32(v1), uint32(v0))
+		t17 := m._rlk_error(i32(70832), v2, i32(29265), v1)
+		v0 = t17
 	}
-l1:
-	t8 := m._rlk_error_of_status(i32(70832), v1)
-	return t8
+l2:
+	m.___stack_pointer = v1 + i32(16)
+	return v0
 }
 func (m *Module) Xdrop(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
 		{
-			t0 := int32(load32(mem, uint64(uint32(v0))+52))
+			t0 := int32(load32(mem, uint64(uint32(v0))+56))
 			if t0 != 0 {
 				goto l0
 			}
@@ -78578,24 +78732,24 @@ func (m *Module) Xdrop(v0 int32) {
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(v0))+52))
+		t6 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t6
 		if v1 == 0 {
 			goto l2
 		}
-		t7 := int32(load32(mem, uint64(uint32(v0))+48))
+		t7 := int32(load32(mem, uint64(uint32(v0))+52))
 		store32(mem, uint32(v1), uint32(t7))
 		{
-			t8 := int32(load32(mem, uint64(uint32(v0))+48))
+			t8 := int32(load32(mem, uint64(uint32(v0))+52))
 			v1 = t8
 			if v1 == 0 {
 				goto l3
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+52))
-			store32(mem, uint64(uint32(v1))+52, uint32(t9))
+			t9 := int32(load32(mem, uint64(uint32(v0))+56))
+			store32(mem, uint64(uint32(v1))+56, uint32(t9))
 		}
 	l3:
-		store32(mem, uint64(uint32(v0))+52, uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
 	}
 l2:
 	m._rlk_waiter_remove(v0 + i32(24))
@@ -78603,10 +78757,13 @@ l2:
 	t10 := int32(load32(mem, uint32(v0)))
 	m._redlock_lock_free(t10)
 	mem = m.memory
+	t11 := int32(load32(mem, uint64(uint32(v0))+48))
+	m._free(t11)
+	mem = m.memory
 	mem[uint64(uint32(v0))+21] = byte(i32(1))
 	{
-		t11 := int32(load32(mem, uint64(uint32(v0))+16))
-		if t11 != 0 {
+		t12 := int32(load32(mem, uint64(uint32(v0))+16))
+		if t12 != 0 {
 			return
 		}
 		m._free(v0)
@@ -79611,7 +79768,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(167))
 }
-func (m *Module) fn898(v0 int32) {
+func (m *Module) fn899(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -80017,7 +80174,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(70672))
 	}
 }
-func (m *Module) fn929(v0 int32, v1 int64) {
+func (m *Module) fn930(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -84766,7 +84923,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn973(v0 int32) {
+func fn974(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -84782,7 +84939,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn973(v0)
+		fn974(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -92420,7 +92577,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1016()
+									m.fn1017()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -92956,7 +93113,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1016() {
+func (m *Module) fn1017() {
 	_ = m._fputs(i32(59824), i32(70712))
 	_abort()
 	panic("unreachable")
@@ -95561,11 +95718,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1049(v0, v1 int32) int32 {
+func fn1050(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1049(v0, v1)
+	t0 := fn1050(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
