@@ -15,7 +15,7 @@ static const enum redlock_vote votes[] = {
 	REDLOCK_VOTE_ERROR,	  REDLOCK_VOTE_NONE,
 };
 
-/* A vote for people, as it follows this number of nodes. */
+/* The name of a vote in messages, in the singular or the plural. */
 static const char *vote_text(enum redlock_vote vote, size_t nodes)
 {
 	switch (vote) {

@@ -39,7 +39,7 @@ struct outcome {
 void outcome_on_done(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		     void *data);
 void outcome_set(struct outcome *outcome, int status, const struct redlock_report *report);
-/* Only what the nodes said, the validity, and the words for @status. */
+/* Copy only the nodes' answers, the validity, and the message for @status. */
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report);
 
 /* The status and a count of the votes: "held by another owner (3 of 5 nodes)". This is the

@@ -15,6 +15,7 @@
 #include "../client/ports.h"
 #include "../client/report.h"
 #include "../config/options.h"
+#include "../core/lock_parts.h"
 #include "../core/parts.h"
 #include "../core/taken.h"
 #include "../core/told_ttl.h"
@@ -64,9 +65,7 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 /* Why the lease is at risk or over, if that is what @news with @status reports. */
 static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event news, int status)
 {
-	bool loss_follows = ((core->events | core->delivered) & 1U << RLK_LOST) != 0;
-
-	if (news == RLK_AT_RISK || news == RLK_LOST || loss_follows) {
+	if (news == RLK_AT_RISK || news == RLK_LOST || rlk_event_is_due(core, RLK_LOST)) {
 		return (enum rlk_risk)core->risk;
 	}
 	/* With a token from the program, the lease may never have existed. */
