@@ -50956,15 +50956,15 @@ l1:
 						if v1&i32(-2) == i32(2) {
 							goto l17
 						}
-						t34 := int32(mem[uint32(v4+i32(89))])
-						t35 := int32(mem[uint64(uint32(v4))+88])
-						if (t34|t35)&i32(8) == 0 {
+						t34 := m._rlk_event_is_due(v4+i32(80), i32(3))
+						mem = m.memory
+						if t34 == 0 {
 							goto l18
 						}
 					}
 				l17:
-					t36 := int32(mem[uint32(v4+i32(253))])
-					v5 = t36
+					t35 := int32(mem[uint32(v4+i32(253))])
+					v5 = t35
 					goto l19
 				}
 			l18:
@@ -50972,8 +50972,8 @@ l1:
 					if v7 != i32(-8) {
 						goto l20
 					}
-					t37 := int32(mem[uint32(v4+i32(172))])
-					if t37 != 0 {
+					t36 := int32(mem[uint32(v4+i32(172))])
+					if t36 != 0 {
 						goto l20
 					}
 					v5 = i32(1)
@@ -50981,39 +50981,39 @@ l1:
 				}
 			l20:
 				;
-				var p38 int32
+				var p37 int32
 				if v7 == i32(-7) {
-					p38 = 1
+					p37 = 1
 				}
-				v5 = p38 << 3
+				v5 = p37 << 3
 			}
 		l19:
 			v2 = v2 + i32(66060)
 			store32(mem, uint32(v2), uint32(v5))
-			t40 := v4
-			t41 := v7
-			t42 := v3
-			t43 := v4
-			p39 := v0
+			t39 := v4
+			t40 := v7
+			t41 := v3
+			t42 := v4
+			p38 := v0
 			if v1 == i32(4) {
-				p39 = i32(3)
+				p38 = i32(3)
 			}
-			t44 := int32(load32(mem, uint32(t43+p39<<2+i32(56))))
-			m.t0[uint(v6)].(func(int32, int32, int32, int32))(t40, t41, t42, t44)
+			t43 := int32(load32(mem, uint32(t42+p38<<2+i32(56))))
+			m.t0[uint(v6)].(func(int32, int32, int32, int32))(t39, t40, t41, t43)
 			mem = m.memory
 			store32(mem, uint32(v2), uint32(i32(0)))
 			goto l2
 		}
 	l16:
-		t46 := v4
-		t47 := v3
-		t48 := v4
-		p45 := v0
+		t45 := v4
+		t46 := v3
+		t47 := v4
+		p44 := v0
 		if v1 == i32(4) {
-			p45 = i32(3)
+			p44 = i32(3)
 		}
-		t49 := int32(load32(mem, uint32(t48+p45<<2+i32(56))))
-		m.t0[uint(v6)].(func(int32, int32, int32, int32))(t46, i32(0), t47, t49)
+		t48 := int32(load32(mem, uint32(t47+p44<<2+i32(56))))
+		m.t0[uint(v6)].(func(int32, int32, int32, int32))(t45, i32(0), t46, t48)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(112)
