@@ -30,7 +30,7 @@ redlock_sources = redlock_text_sources + files(
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',
-  'core/leave.c',
+  'core/group.c', 'core/leave.c', 'core/overlap.c', 'core/term.c', 'core/witnesses.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/outbid.c', 'core/parts.c', 'core/pool.c',
   'core/reconnect.c', 'core/risk.c', 'core/slots.c',

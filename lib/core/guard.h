@@ -13,12 +13,17 @@
 void rlk_guard_admit(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us);
 /* A node is down: a server that votes under its address may do so under another one from now on. */
 void rlk_guard_lost(struct rlk_cluster *cluster, uint64_t now_us);
+/* The server of this node votes under another one: its votes in open rounds no longer count. */
+void rlk_guard_withdraw(struct rlk_node *node, uint64_t now_us);
 /* A server votes under one address, though each list may name it by another. Returns @given with
  * the voting address in place of the other. */
 struct rlk_lists rlk_guard_lists(const struct rlk_cluster *cluster, const struct rlk_lists *given);
 /* Set the restart guard: the node does not vote while a lease that it has forgotten may be
  * valid. */
 void rlk_guard_set(struct rlk_node *node, const struct rlk_enrolment *enrolment, uint64_t now_us);
+/* The time on the node's clock up to which leases may have been granted that it does not know. Its
+ * fencing floor counts from then, like its guard. */
+uint64_t rlk_guard_born_us(const struct rlk_node *node, const struct rlk_enrolment *enrolment);
 /* node->recheck_us has come: have the driver read the incarnation again. */
 void rlk_guard_recheck(struct rlk_node *node, uint64_t now_us);
 /* From the driver. Returns true if the node was admitted: its guard is over, and commands have to

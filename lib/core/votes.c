@@ -43,6 +43,15 @@ static uint64_t judged_us(const struct rlk_lock *lock, uint64_t now_us)
 	return now_us < atomic_load(&lock->valid_until_us) ? now_us : lock->round.start_us;
 }
 
+/* Did the lease have a vote on this node that still stands? The former master of a group may grant
+ * the lock again when our key expires there, so that key must outlast all trust in it. */
+static bool had_vote(const struct rlk_attempt *attempt, unsigned node, uint64_t now_us)
+{
+	uint64_t alone_us = attempt->cluster->nodes[node].term.alone_from_us;
+
+	return rlk_loss_is_granted(attempt, node, alone_us > now_us ? alone_us : now_us);
+}
+
 /* Repair: a node inside its guard has an ordinary vote only for a lease that had one there when it
  * went down, since it had not granted the lease to another client then. */
 static inline bool is_early(const struct rlk_lock *lock, unsigned node)
@@ -56,7 +65,7 @@ static inline bool is_early(const struct rlk_lock *lock, unsigned node)
 	}
 	now_us = rlk_now(attempt->cluster);
 	return rlk_node_guarded(at, judged_us(lock, now_us)) &&
-	       ((attempt->early >> node & 1) != 0 || !rlk_loss_is_granted(attempt, node, now_us));
+	       ((attempt->early >> node & 1) != 0 || !had_vote(attempt, node, now_us));
 }
 
 /* A node that is withheld still votes for the leases whose key it had. */
@@ -69,8 +78,7 @@ static bool may_vote_early(const struct rlk_lock *lock, unsigned node)
 	if (rlk_lock_is_adopting(lock) && rlk_early_withholds(at, lock->round.start_us)) {
 		return false;
 	}
-	return rlk_loss_is_granted(lock->attempt, node, now_us) ||
-	       !rlk_early_withholds(at, now_us) ||
+	return had_vote(lock->attempt, node, now_us) || !rlk_early_withholds(at, now_us) ||
 	       !rlk_early_withholds(at, judged_us(lock, now_us));
 }
 

@@ -1,0 +1,461 @@
+/* group.c - follows the master of a group, and lets it vote only while the group vouches for it.
+ *
+ * A master that has been replaced may go on granting locks for as long as it is cut off. Four rules
+ * make that harmless:
+ *
+ *   Majority    a master is confirmed when a majority of the witnesses names it (witnesses.c)
+ *   Trust       its answers count for 3 s from when that majority was asked (term.c)
+ *   Term        its restart guard counts from its first confirmation, plus 3 s (guard.c)
+ *   Carry-over  during that guard, it renews only leases whose keys on the former master outlast
+ *               those 3 s (votes.c)
+ *
+ *                     term begins      alone                              grants new leases
+ *   new master             |--- 3 s ---|------------ max TTL -------------|----------
+ *   old master  ------ may be trusted -|---- its leases may be valid -----|
+ *
+ * Majorities meet, and a witness does not go back to an older epoch. So once any client has
+ * confirmed the new master, none can confirm the old one again. Nothing depends on elections,
+ * replication or the servers' timeouts.
+ *
+ * This file decides when to ask the witnesses, and when a voter connects or disconnects. All of
+ * that happens in one timer, so the driver's events never call back into the driver. */
+#include "group.h"
+
+#include <inttypes.h>
+
+#include "validity.h"
+
+#define POLL_US 1000000
+/* The interval while a voter is in trouble. */
+#define HURRY_US 250000
+/* A witness that keeps failing is asked at doubling intervals, up to HURRY_US times 2 to this. */
+#define DOUBLINGS_MAX 2
+/* A timer that is later than this shows that the program has blocked the loop. */
+#define BLOCKED_US 50000
+#define WARN_AFTER_POLLS 10
+
+static uint64_t earlier(uint64_t a_us, uint64_t b_us)
+{
+	return a_us < b_us ? a_us : b_us;
+}
+
+static uint64_t connect_deadline_us(const struct rlk_group *group, uint64_t now_us)
+{
+	return rlk_later(now_us, rlk_us(group->cluster->config.connect_timeout_ms));
+}
+
+/* ---- Asking the witnesses -------------------------------------------------------------------- */
+
+void rlk_group_failed(struct rlk_group *group, struct rlk_witness *witness,
+		      const struct rlk_node_error *why)
+{
+	witness->busy = false;
+	witness->failures++;
+	witness->error = *why;
+	rlk_term_wake(group);
+}
+
+void rlk_group_answered(struct rlk_group *group, struct rlk_witness *witness,
+			const struct rlk_testimony *said, const struct rlk_member *others,
+			unsigned count)
+{
+	static const struct rlk_node_error replaced = {
+		REDLOCK_NODE_ERROR_OTHER, "a server with another ID answers at this address"};
+
+	if (!rlk_witnesses_note(&group->witnesses, witness, said, others, count)) {
+		rlk_group_failed(group, witness, &replaced);
+		return;
+	}
+	witness->busy = false;
+	witness->failures = 0;
+	witness->error = (struct rlk_node_error){0};
+	rlk_term_wake(group);
+}
+
+static void hang_up(struct rlk_group *group, struct rlk_witness *witness)
+{
+	if (witness->in_use) {
+		group->ports->hang_up(group, witness);
+	}
+	witness->in_use = witness->busy = false;
+}
+
+static void drop(struct rlk_group *group, struct rlk_witness *witness)
+{
+	hang_up(group, witness);
+	rlk_witnesses_remove(&group->witnesses, witness);
+}
+
+/* A witness that was busy when the poll began is asked as soon as it is free. */
+static bool is_due(const struct rlk_group *group, const struct rlk_witness *witness)
+{
+	unsigned doublings = witness->failures < DOUBLINGS_MAX ? witness->failures : DOUBLINGS_MAX;
+	uint64_t pause_us = doublings > 0 ? (uint64_t)HURRY_US << doublings : 1;
+
+	return witness->asked_us == RLK_NEVER || witness->asked_us + pause_us <= group->polled_us;
+}
+
+static void tend(struct rlk_group *group, struct rlk_witness *witness, uint64_t now_us)
+{
+	static const struct rlk_node_error silent = {REDLOCK_NODE_ERROR_NO_ANSWER,
+						     "no answer in time"};
+
+	if (witness->busy && now_us < witness->deadline_us) {
+		return;
+	}
+	if (witness->busy) {
+		witness->failures++;
+		witness->error = silent;
+	}
+	if (witness->failures > 0) {
+		hang_up(group, witness);
+	}
+	if (!is_due(group, witness)) {
+		return;
+	}
+	if (rlk_witness_is_alias(&group->witnesses, witness)) {
+		hang_up(group, witness);
+		return;
+	}
+	witness->busy = witness->in_use = true;
+	witness->asked_us = now_us;
+	witness->deadline_us = connect_deadline_us(group, now_us);
+	group->ports->ask(group, witness);
+}
+
+/* The state of the witnesses, in numbers. */
+struct census {
+	unsigned answering;
+	unsigned busy;
+	unsigned down; /* The most failed witnesses that one of those that answer reports. */
+};
+
+static struct census take_census(const struct rlk_group *group)
+{
+	struct census census = {0};
+	unsigned i;
+
+	for (i = 0; i < group->witnesses.count; i++) {
+		const struct rlk_witness *witness = group->witnesses.at[i];
+
+		census.busy += witness->busy;
+		if (rlk_witness_answers(witness)) {
+			census.answering++;
+			census.down =
+				witness->said.down > census.down ? witness->said.down : census.down;
+		}
+	}
+	return census;
+}
+
+static unsigned count_missing(const struct rlk_group *group, const struct census *census)
+{
+	return (unsigned)rlk_until(group->witnesses.total, census->answering);
+}
+
+/* Dead witnesses count until they are removed, so people must hear of them while the others are
+ * still a majority. The word of the other witnesses lets even a short-lived client tell. */
+static void warn_of_missing(const struct rlk_group *group, const struct census *census)
+{
+	unsigned missing = count_missing(group, census);
+
+	if (group->incomplete_polls < WARN_AFTER_POLLS && census->down < missing) {
+		missing = census->down;
+	}
+	if (missing > 0 && census->answering >= rlk_witnesses_needed(&group->witnesses)) {
+		group->ports->warn(group, missing);
+	}
+}
+
+/* An idle client still polls, so that the term of a new master begins before a lock needs it. */
+static uint64_t next_poll_us(const struct rlk_group *group, uint64_t now_us)
+{
+	bool is_well = !group->doubts;
+	unsigned i;
+
+	if (group->polled_us == RLK_NEVER) {
+		return now_us;
+	}
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		const struct rlk_node *node = group->voters[i];
+
+		is_well &= node == NULL || (node->state == RLK_UP && !node->suspect &&
+					    node->term.confirm_by_us == 0);
+	}
+	if (now_us >= group->idle_from_us) {
+		return group->polled_us + (is_well ? RLK_GROUP_IDLE_POLL_US : POLL_US);
+	}
+	return group->polled_us + (is_well ? POLL_US : HURRY_US);
+}
+
+static void begin_poll(struct rlk_group *group, uint64_t now_us)
+{
+	struct census census = take_census(group);
+
+	group->incomplete_polls =
+		count_missing(group, &census) > 0 ? group->incomplete_polls + 1 : 0;
+	group->polled_us = now_us;
+	group->doubts = false;
+}
+
+/* ---- Following the master -------------------------------------------------------------------- */
+
+static void disconnect(struct rlk_node *node)
+{
+	if (!node->term.seeking) {
+		node->cluster->ports->disconnect(node->cluster->world, node->index);
+	}
+}
+
+/* What was wrong with the node is over, so its pause is too. */
+static void reconnect_now(struct rlk_node *node)
+{
+	rlk_retry_reset(&node->reconnect);
+	if (node->reconnect_us != RLK_NEVER) {
+		rlk_node_connect(node);
+	}
+}
+
+/* Even if only the epoch is new, the server may have been a replica since the login. */
+static void leave_former_master(struct rlk_node *node)
+{
+	static const struct rlk_node_error changed = {REDLOCK_NODE_ERROR_OTHER,
+						      "the group has a new master"};
+
+	node->term.trusted_until_us = 0;
+	if (node->state == RLK_UP) {
+		disconnect(node);
+		rlk_retry_reset(&node->reconnect);
+		node->suspect = false; /* Requests may wait for the new one. */
+		rlk_node_down(node, &changed);
+	} else if (node->state == RLK_CONNECTING && node->reconnect_us == RLK_NEVER) {
+		disconnect(node);
+		node->term.seeking = true;
+	}
+	reconnect_now(node);
+}
+
+static void confirm(struct rlk_node *node, const struct rlk_tally *tally)
+{
+	struct rlk_master *master = &node->term.group->masters[node->term.voter];
+
+	if (!rlk_master_same(master, tally->master)) {
+		rlk_trace(node->cluster, "node %u: the master is %s:%u, in epoch %" PRIu64,
+			  node->index + 1, tally->master->server.address.host,
+			  tally->master->server.address.port, tally->master->epoch);
+		leave_former_master(node);
+	} else if (node->term.unconfirmed) {
+		reconnect_now(node);
+	}
+	*master = *tally->master;
+	node->term.unconfirmed = false;
+	if (tally->trusted_until_us > node->term.trusted_until_us) {
+		node->term.trusted_until_us = tally->trusted_until_us;
+	}
+}
+
+/* The master is trusted: continue with whatever has waited for that. */
+static void resume(struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_cluster *cluster = node->cluster;
+	struct rlk_term *term = &node->term;
+	struct rlk_deferred *copy = term->deferred, *next;
+
+	if (term->confirm_by_us != 0) {
+		term->confirm_by_us = 0;
+		term->patient_until_us = rlk_later(now_us, rlk_us(cluster->config.node_timeout_ms));
+		rlk_node_rearm(node);
+	}
+	for (term->deferred = NULL; copy != NULL; copy = next) {
+		next = copy->next;
+		rlk_node_answer(node, copy->request, &copy->answer, now_us);
+		cluster->ports->free(cluster->world, copy);
+	}
+	if (term->seeking) {
+		term->seeking = false;
+		cluster->ports->connect(cluster->world, node->index);
+	}
+}
+
+static bool needs_trust(const struct rlk_node *node)
+{
+	return node->state == RLK_UP || node->term.seeking;
+}
+
+static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
+{
+	static const struct rlk_node_error no_memory = {REDLOCK_NODE_ERROR_OTHER, "out of memory"};
+	struct rlk_term *term = &node->term;
+	struct rlk_tally tally = rlk_witnesses_tally(&term->group->witnesses, term->voter, now_us);
+
+	if (term->overflowed) {
+		disconnect(node);
+		rlk_node_down(node, &no_memory);
+	}
+	if (tally.trusted_until_us != 0) {
+		confirm(node, &tally);
+	}
+	if (now_us < term->trusted_until_us) {
+		resume(node, now_us);
+	} else if (!needs_trust(node)) {
+		term->confirm_by_us = 0;
+	} else if (term->confirm_by_us == 0 && (polls || term->seeking || node->first != NULL)) {
+		term->confirm_by_us = connect_deadline_us(term->group, now_us);
+		term->patient_until_us = term->confirm_by_us + 1;
+	}
+}
+
+/* Without a confirmed master, the node is down, and so costs the other nodes no time. */
+static void give_up(struct rlk_node *node)
+{
+	struct rlk_term *term = &node->term;
+	struct rlk_node_error why;
+
+	term->group->ports->explain(term->group, term->voter, &why);
+	term->confirm_by_us = term->patient_until_us = 0;
+	term->unconfirmed = true;
+	disconnect(node);
+	node->suspect = true; /* Requests must not wait for the next connection. */
+	rlk_node_down(node, &why);
+}
+
+/* ---- The timer ------------------------------------------------------------------------------- */
+
+/* The time for which the loop was blocked says nothing about the witnesses. */
+static void postpone_deadlines(struct rlk_group *group, uint64_t by_us)
+{
+	unsigned i;
+
+	for (i = 0; i < group->witnesses.count; i++) {
+		group->witnesses.at[i]->deadline_us += by_us;
+	}
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		if (group->voters[i] != NULL && group->voters[i]->term.confirm_by_us != 0) {
+			group->voters[i]->term.confirm_by_us += by_us;
+			group->voters[i]->term.patient_until_us += by_us;
+		}
+	}
+}
+
+/* Ends the waits that are over or hopeless. Returns when to look at the others again. */
+static uint64_t end_waits(struct rlk_group *group, const struct census *census, uint64_t now_us)
+{
+	bool is_hopeless =
+		census->busy == 0 && census->answering < rlk_witnesses_needed(&group->witnesses);
+	uint64_t at_us = census->busy > 0 ? now_us + HURRY_US : RLK_NEVER;
+	unsigned i;
+
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		struct rlk_node *node = group->voters[i];
+
+		if (node == NULL || node->term.confirm_by_us == 0) {
+			continue;
+		}
+		if (is_hopeless || now_us >= node->term.confirm_by_us) {
+			give_up(node);
+		} else {
+			at_us = earlier(at_us, node->term.confirm_by_us);
+		}
+	}
+	return at_us;
+}
+
+static void ask_witnesses(struct rlk_group *group, uint64_t now_us)
+{
+	unsigned i;
+
+	if (now_us >= next_poll_us(group, now_us)) {
+		begin_poll(group, now_us);
+	}
+	for (i = 0; i < group->witnesses.count; i++) {
+		tend(group, group->witnesses.at[i], now_us);
+	}
+}
+
+static void on_tick(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_group *group = RLK_CONTAINER_OF(timer, struct rlk_group, tick);
+	bool polls = now_us >= next_poll_us(group, now_us);
+	struct rlk_witness *unneeded;
+	struct census census;
+	uint64_t at_us;
+	unsigned i;
+
+	if (!rlk_group_has_voters(group)) {
+		rlk_group_close(group);
+		return;
+	}
+	if (rlk_until(now_us, timer->at_us) > BLOCKED_US) {
+		postpone_deadlines(group, now_us - timer->at_us);
+	}
+	while ((unneeded = rlk_witnesses_review(&group->witnesses, now_us)) != NULL) {
+		drop(group, unneeded);
+	}
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		if (group->voters[i] != NULL) {
+			follow(group->voters[i], polls, now_us);
+		}
+	}
+	rlk_cluster_drop_overlaps(group->cluster);
+	ask_witnesses(group, now_us);
+	census = take_census(group);
+	warn_of_missing(group, &census);
+	at_us = end_waits(group, &census, now_us);
+	if (!timer->armed) { /* Else something has woken it again. */
+		rlk_timer_set(&group->cluster->timers, timer,
+			      earlier(at_us, next_poll_us(group, now_us)));
+	}
+}
+
+/* ---- Life ------------------------------------------------------------------------------------ */
+
+void rlk_group_init(struct rlk_group *group, struct rlk_cluster *cluster,
+		    const struct rlk_group_ports *ports, uint64_t name, bool tags_keys)
+{
+	group->cluster = group->witnesses.cluster = cluster;
+	group->ports = ports;
+	group->name = name;
+	group->tags_keys = tags_keys;
+	group->witnesses.size = ports->witness_size;
+	group->tick.fire = on_tick;
+	group->polled_us = RLK_NEVER;
+}
+
+bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses, unsigned count)
+{
+	struct rlk_witnesses *all = &group->witnesses;
+
+	if (!rlk_witnesses_list(all, addresses, count)) {
+		return false;
+	}
+	/* A Sentinel that has just started knows no others, and must not be a majority. */
+	all->fewest = group->name != 0 ? count : 1;
+	all->total = all->total > all->fewest ? all->total : all->fewest;
+	return true;
+}
+
+void rlk_group_attach(struct rlk_group *group, unsigned voter, struct rlk_node *node)
+{
+	group->voters[voter] = node;
+	group->idle_from_us = rlk_now(group->cluster) + RLK_GROUP_IDLE_US;
+	node->term.group = group;
+	node->term.voter = (uint8_t)voter;
+}
+
+bool rlk_group_has_voters(const struct rlk_group *group)
+{
+	unsigned i = 0;
+
+	while (i < RLK_VOTERS_MAX && group->voters[i] == NULL) {
+		i++;
+	}
+	return i < RLK_VOTERS_MAX;
+}
+
+void rlk_group_close(struct rlk_group *group)
+{
+	while (group->witnesses.count > 0) {
+		drop(group, group->witnesses.at[0]);
+	}
+	rlk_timer_stop(&group->cluster->timers, &group->tick);
+}

@@ -1,0 +1,98 @@
+/* term.c - an answer of a group's master counts only if it is read while that master is trusted.
+ *
+ * Trust lapses on a healthy group too, in a client that was idle or whose loop was blocked. A
+ * request is then sent as usual, the witnesses are asked at the same time, and the answer is
+ * *deferred* until they have confirmed the master. That is as safe as an answer that the network
+ * has delayed for so long. If they do not confirm it, group.c drops the connection. */
+#include "term.h"
+
+#include <string.h>
+
+#include "group.h"
+
+void rlk_term_wake(struct rlk_group *group)
+{
+	uint64_t now_us = rlk_now(group->cluster);
+
+	if (!group->tick.armed || group->tick.at_us > now_us) {
+		rlk_timer_set(&group->cluster->timers, &group->tick, now_us);
+	}
+}
+
+void rlk_term_use(struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_group *group = node->term.group;
+
+	if (now_us >= group->idle_from_us ||
+	    (now_us >= node->term.trusted_until_us && node->term.confirm_by_us == 0)) {
+		rlk_term_wake(group);
+	}
+	group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
+}
+
+static void defer(struct rlk_node *node, struct rlk_request *request,
+		  const struct rlk_answer *answer)
+{
+	struct rlk_term *term = &node->term;
+	size_t len = answer->text != NULL ? answer->text_len : 0;
+	struct rlk_deferred *copy =
+		node->cluster->ports->alloc(node->cluster->world, sizeof *copy + len + 1);
+
+	if (copy == NULL) {
+		term->overflowed = true;
+		return;
+	}
+	copy->request = request;
+	copy->answer = *answer;
+	if (answer->text != NULL) {
+		copy->answer.text = memcpy(copy->text, answer->text, len);
+	}
+	if (term->deferred != NULL) {
+		term->last_deferred->next = copy;
+	} else {
+		term->deferred = copy;
+	}
+	term->last_deferred = copy;
+}
+
+bool rlk_term_defers(struct rlk_node *node, struct rlk_request *request,
+		     const struct rlk_answer *answer, uint64_t came_us)
+{
+	struct rlk_term *term = &node->term;
+
+	if (answer->kind == RLK_ERROR && !term->group->doubts) {
+		term->group->doubts = true; /* The slot may be moving. */
+		rlk_term_wake(term->group);
+	}
+	/* The time of the answer counts, because a command may run long after it was sent. */
+	if (came_us < term->trusted_until_us && term->deferred == NULL && !term->overflowed) {
+		return false;
+	}
+	defer(node, request, answer);
+	rlk_term_wake(term->group);
+	return true;
+}
+
+void rlk_term_lost(struct rlk_node *node)
+{
+	struct rlk_term *term = &node->term;
+	struct rlk_deferred *copy;
+
+	while ((copy = term->deferred) != NULL) {
+		term->deferred = copy->next;
+		node->cluster->ports->free(node->cluster->world, copy);
+	}
+	term->seeking = term->overflowed = false;
+}
+
+void rlk_term_stop(struct rlk_node *node)
+{
+	struct rlk_group *group = node->term.group;
+
+	if (group != NULL) {
+		rlk_term_lost(node);
+		group->voters[node->term.voter] = NULL;
+		node->term = (struct rlk_term){0};
+		rlk_term_wake(group);
+	}
+}

@@ -1,0 +1,276 @@
+/* witnesses.c - who the witnesses of a group are, and which master a majority of them names.
+ *
+ * The witnesses are the Sentinels, or all servers of a Cluster. The URL lists some, and each answer
+ * names the others. A master is *confirmed* when more than half of the total name it with the same
+ * epoch. A witness counts once, however many addresses it has.
+ *
+ * Two majorities meet only if they are of the same total. So the total is the highest that any
+ * witness has reported, and silence never lowers it: the silent witnesses may be the majority, on
+ * the other side of a partition. It falls only when the witnesses that answer have been told to
+ * forget the others, by SENTINEL RESET or CLUSTER FORGET. */
+#include "witnesses.h"
+
+#include <string.h>
+
+#include "cluster.h"
+#include "sort.h"
+#include "validity.h"
+
+bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b)
+{
+	return a->port == b->port && strcmp(a->host, b->host) == 0;
+}
+
+bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b)
+{
+	return a->epoch == b->epoch && strcmp(a->server.id, b->server.id) == 0 &&
+	       (a->server.id[0] != '\0' ||
+		rlk_address_same(&a->server.address, &b->server.address));
+}
+
+static unsigned larger(unsigned a, unsigned b)
+{
+	return a > b ? a : b;
+}
+
+/* ---- The entries ----------------------------------------------------------------------------- */
+
+/* Without room, the witness is not asked, but is still part of the total. */
+static struct rlk_witness *add(struct rlk_witnesses *all, const struct rlk_member *member)
+{
+	struct rlk_witness *witness = NULL;
+
+	if (all->count < RLK_WITNESSES_MAX) {
+		witness = all->cluster->ports->alloc(all->cluster->world, all->size);
+	}
+	if (witness != NULL) {
+		witness->member = *member;
+		witness->asked_us = RLK_NEVER;
+		witness->named = all->answers;
+		all->at[all->count++] = witness;
+	}
+	return witness;
+}
+
+void rlk_witnesses_remove(struct rlk_witnesses *all, struct rlk_witness *witness)
+{
+	unsigned i, kept = 0;
+
+	for (i = 0; i < all->count; i++) {
+		if (all->at[i] != witness) {
+			all->at[kept++] = all->at[i];
+		}
+	}
+	all->count = kept;
+	all->cluster->ports->free(all->cluster->world, witness);
+}
+
+static struct rlk_witness *find_address(const struct rlk_witnesses *all,
+					const struct rlk_address *address)
+{
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		if (rlk_address_same(&all->at[i]->member.address, address)) {
+			return all->at[i];
+		}
+	}
+	return NULL;
+}
+
+bool rlk_witnesses_list(struct rlk_witnesses *all, const struct rlk_address *addresses,
+			unsigned count)
+{
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		if (find_address(all, &addresses[i]) == NULL &&
+		    add(all, &(struct rlk_member){.address = addresses[i]}) == NULL) {
+			return false;
+		}
+	}
+	for (i = 0; i < all->count; i++) {
+		all->at[i]->listed = false;
+	}
+	for (i = 0; i < count; i++) {
+		find_address(all, &addresses[i])->listed = true;
+	}
+	return true;
+}
+
+bool rlk_witness_is_alias(const struct rlk_witnesses *all, const struct rlk_witness *witness)
+{
+	unsigned i;
+
+	/* Another server may come to answer at a listed address. */
+	for (i = 0; i < all->count && !witness->listed; i++) {
+		if (all->at[i] != witness && rlk_witness_answers(all->at[i]) &&
+		    strcmp(all->at[i]->said.id, witness->member.id) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- Answers --------------------------------------------------------------------------------- */
+
+static void forget_answer(struct rlk_witness *witness)
+{
+	witness->said = (struct rlk_testimony){0};
+	witness->vouches_until_us = 0;
+}
+
+static void note_named(struct rlk_witnesses *all, const struct rlk_member *member)
+{
+	bool known = member->address.port == 0;
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		struct rlk_witness *entry = all->at[i];
+		bool same_id = strcmp(entry->member.id, member->id) == 0;
+		bool same_place = (same_id || entry->listed) &&
+				  rlk_address_same(&entry->member.address, &member->address);
+
+		known |= same_place;
+		/* A former address is kept only for the sake of the answer that was given there. */
+		if (same_id && (same_place || entry->said.total != 0)) {
+			entry->named = all->answers;
+		}
+	}
+	if (!known) {
+		add(all, member);
+	}
+}
+
+bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
+			const struct rlk_testimony *said, const struct rlk_member *others,
+			unsigned count)
+{
+	unsigned i;
+
+	if (!witness->listed && strcmp(witness->member.id, said->id) != 0) {
+		return false;
+	}
+	/* One witness, one answer. */
+	for (i = 0; i < all->count; i++) {
+		if (strcmp(all->at[i]->said.id, said->id) == 0) {
+			forget_answer(all->at[i]);
+		}
+	}
+	memcpy(witness->member.id, said->id, sizeof said->id);
+	witness->said = *said;
+	witness->answer = ++all->answers;
+	/* The answer was true at some time after the question, however late it is read. */
+	witness->vouches_until_us =
+		rlk_valid_until_us(witness->asked_us, RLK_TRUST_MS, all->cluster->config.drift_ppm);
+	all->total = larger(all->total, said->total);
+	for (i = 0; i < count && said->total <= RLK_GROUP_MAX; i++) {
+		note_named(all, &others[i]);
+	}
+	return true;
+}
+
+/* ---- Counting -------------------------------------------------------------------------------- */
+
+static bool vouches(const struct rlk_witness *witness, unsigned voter, uint64_t now_us)
+{
+	return now_us < witness->vouches_until_us &&
+	       witness->said.masters[voter].server.address.port != 0;
+}
+
+static struct rlk_tally count_for(const struct rlk_witnesses *all, const struct rlk_master *master,
+				  unsigned voter, uint64_t now_us)
+{
+	uint64_t until_us[RLK_WITNESSES_MAX], newest = 0;
+	struct rlk_tally tally = {.master = master};
+	unsigned i, needed, vouching = 0;
+
+	for (i = 0; i < all->count; i++) {
+		const struct rlk_witness *witness = all->at[i];
+
+		if (!vouches(witness, voter, now_us)) {
+			continue;
+		}
+		vouching++;
+		if (!rlk_master_same(&witness->said.masters[voter], master)) {
+			continue;
+		}
+		until_us[tally.agree++] = witness->vouches_until_us;
+		/* The other servers of a Cluster know a master's address better than it does. */
+		if (witness->answer > newest && strcmp(witness->said.id, master->server.id) != 0) {
+			newest = witness->answer;
+			tally.master = &witness->said.masters[voter];
+		}
+	}
+	/* Witnesses that do not know each other yet can be more than any of them reports. */
+	needed = larger(rlk_witnesses_needed(all), vouching / 2 + 1);
+	if (tally.agree >= needed && all->total <= RLK_GROUP_MAX) {
+		tally.trusted_until_us = rlk_kth(until_us, tally.agree, tally.agree - needed + 1);
+	}
+	return tally;
+}
+
+struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned voter,
+				     uint64_t now_us)
+{
+	struct rlk_tally best = {0}, tally;
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		const struct rlk_master *master = &all->at[i]->said.masters[voter];
+
+		if (vouches(all->at[i], voter, now_us) &&
+		    (best.master == NULL || !rlk_master_same(best.master, master))) {
+			tally = count_for(all, master, voter, now_us);
+			best = tally.agree > best.agree ? tally : best;
+		}
+	}
+	return best;
+}
+
+/* ---- Removed witnesses ----------------------------------------------------------------------- */
+
+/* Have all other witnesses that answer stopped naming this one? */
+static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witness *witness,
+			uint64_t now_us)
+{
+	bool has_others = false;
+	unsigned i;
+
+	if (witness->listed && now_us < witness->vouches_until_us) {
+		return false;
+	}
+	for (i = 0; i < all->count; i++) {
+		if (all->at[i] != witness && now_us < all->at[i]->vouches_until_us) {
+			if (all->at[i]->answer <= witness->named) {
+				return false;
+			}
+			has_others = true;
+		}
+	}
+	return has_others;
+}
+
+struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now_us)
+{
+	unsigned i, total = all->fewest, agree = rlk_witnesses_tally(all, 0, now_us).agree;
+	bool disowned[RLK_WITNESSES_MAX] = {false};
+	struct rlk_witness *unneeded = NULL;
+
+	for (i = 0; i < all->count; i++) {
+		disowned[i] = is_disowned(all, all->at[i], now_us);
+		total = disowned[i] ? total : larger(total, all->at[i]->said.total);
+	}
+	/* It takes a majority of the old group, or the whole of the new one. */
+	if (agree < rlk_witnesses_needed(all) && agree < total) {
+		return NULL;
+	}
+	all->total = total;
+	for (i = 0; i < all->count; i++) {
+		if (disowned[i]) {
+			forget_answer(all->at[i]);
+			unneeded = all->at[i]->listed ? unneeded : all->at[i];
+		}
+	}
+	return unneeded;
+}
