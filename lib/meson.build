@@ -26,6 +26,8 @@ redlock_sources = redlock_text_sources + files(
   'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/node_error.c',
   'redis/restart_guard.c', 'redis/script.c', 'redis/server_error.c', 'redis/server_info.c',
   'redis/key_type.c', 'redis/recheck.c', 'redis/subscribe.c', 'redis/tls_failure.c',
+  'redis/group_errors.c', 'redis/groups.c', 'redis/hash_tag.c', 'redis/testimony.c',
+  'redis/witness.c',
   'redis/url.c', 'redis/warnings.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',

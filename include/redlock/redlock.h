@@ -421,7 +421,19 @@ enum redlock_node_error {
 	 * available. */
 	REDLOCK_NODE_ERROR_GUARD_PARTIAL,
 	/* The TTL is so short that the server has too little time to answer. */
-	REDLOCK_NODE_ERROR_SHORT_TTL
+	REDLOCK_NODE_ERROR_SHORT_TTL,
+	/* No majority of the Sentinels, or of the Cluster's servers, confirms a master. */
+	REDLOCK_NODE_ERROR_UNCONFIRMED,
+	/* The group has more than 64 Sentinels or Cluster servers. */
+	REDLOCK_NODE_ERROR_GROUP_SIZE,
+	/* A host in the group's URL is not a Sentinel of that master, or not part of a Cluster. */
+	REDLOCK_NODE_ERROR_NOT_WITNESS,
+	/* The Sentinels require a password, or have rejected it. */
+	REDLOCK_NODE_ERROR_SENTINEL_AUTH,
+	/* The Cluster is down, or is moving the slot of the locks. */
+	REDLOCK_NODE_ERROR_SLOT,
+	/* The restart guard applies because the group is new, or has a new or restarted master. */
+	REDLOCK_NODE_ERROR_GUARD_TERM
 };
 
 /* The part of a report that describes one node. */
@@ -668,7 +680,10 @@ enum redlock_warning_kind {
 	REDLOCK_WARNING_CHANGE_STUCK = 7,
 	/* A lease expires soon, because max_hold_ms allows no further renewal. The subject is the
 	 * name of the resource. The limit is 16 names, so use on_at_risk to stop the work. */
-	REDLOCK_WARNING_MAX_HOLD = 8
+	REDLOCK_WARNING_MAX_HOLD = 8,
+	/* Some Sentinels or Cluster servers do not answer. They count toward the total until they
+	   are removed. The subject is the address of the node. */
+	REDLOCK_WARNING_WITNESSES = 9
 };
 
 /* A warning for the program's log. Its strings are printable ASCII, in which "?" replaces any other

@@ -10,6 +10,7 @@
 #include "../config/environment.h"
 #include "../config/options.h"
 #include "../config/settings.h"
+#include "../redis/groups.h"
 #include "../text/status.h"
 #include "close.h"
 #include "credentials_files.h"
@@ -263,6 +264,9 @@ static int set_up(struct redlock_client *client, const struct rlk_parsed_nodes *
 	};
 	client->cluster.hears_all = client->options.mismatch == REDLOCK_MISMATCH_REFUSE;
 	rlk_nodes_open(client, given);
+	if (!rlk_groups_open(&client->links, given->urls, given->count)) {
+		return rlk_error(error, REDLOCK_ENOMEM, "out of memory");
+	}
 	return rlk_client_open_tls(client, given, error);
 }
 

@@ -14,6 +14,7 @@
 #include "../core/survey.h"
 #include "../core/validity.h"
 #include "../redis/connect.h"
+#include "../redis/groups.h"
 #include "client.h"
 #include "drain.h"
 #include "lock_handle.h"
@@ -28,6 +29,7 @@ void rlk_client_destroy(struct redlock_client *client)
 {
 	size_t i;
 
+	rlk_groups_close(&client->links);
 	rlk_cluster_fini(&client->cluster);
 	for (i = 0; client->link != NULL && i < client->room; i++) {
 		rlk_url_wipe(&client->link[i].url);
@@ -36,6 +38,7 @@ void rlk_client_destroy(struct redlock_client *client)
 	rlk_tls_close(&client->links.tls);
 	rlk_mismatch_free(&client->links);
 	rlk_warnings_close(&client->links);
+	rlk_free(client, client->links.tagged.name);
 	rlk_free(client, client->link);
 	rlk_free(client, client->key_format);
 	rlk_free(client, client->client_name);

@@ -42,7 +42,8 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 				 "%u: same server as node %u (%s); it would vote twice",
 				 number, given->numbers[index], same->address);
 	}
-	if (same->db != url->db || same->kind != url->kind) {
+	if (same->db != url->db || same->kind != url->kind ||
+	    strcmp(same->hosts, url->hosts) != 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
 				 RLK_SUBJECT_URL "%u: %s is in both lists, but with different URLs",
 				 number, same->address);
@@ -52,7 +53,7 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 
 /* @number: of the URL; the "|" does not count. */
 static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, unsigned number,
-	       struct redlock_error *error)
+	       unsigned voter, struct redlock_error *error)
 {
 	struct rlk_url *url;
 	const char *bad;
@@ -65,12 +66,16 @@ static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, 
 	}
 	url = &given->urls[given->count];
 	bad = text == NULL ? "missing" : rlk_url_parse(url, text);
+	bad = bad != NULL ? bad : rlk_hash_tag_check(url, given->key_format);
 	if (bad != NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%u: %s", number, bad);
 	}
 	if (url->kind == RLK_URL_TLS && !RLK_TLS_BUILT) {
 		return rlk_error(error, REDLOCK_EUNSUPPORTED,
 				 RLK_SUBJECT_URL "%u: " RLK_TLS_MISSING, number);
+	}
+	if (voter > 0) {
+		rlk_url_set_voter(url, voter);
 	}
 	index = find(given, url);
 	if (index < given->count) {
@@ -80,7 +85,9 @@ static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, 
 	}
 	given->lists[list] |= UINT32_C(1) << index;
 	given->numbers[index] = (uint8_t)number;
-	return status;
+	return status == 0 && voter + 1 < url->voters
+		       ? add(given, list, text, number, voter + 1, error)
+		       : status;
 }
 
 static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, size_t url_count,
@@ -92,7 +99,7 @@ static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, s
 
 	for (i = 0; i < url_count && status == 0; i++) {
 		if (urls[i] == NULL || !rlk_node_list_is_bar(urls[i])) {
-			status = add(given, list, urls[i], ++number, error);
+			status = add(given, list, urls[i], ++number, 0, error);
 		} else if (++list == RLK_LISTS_MAX) {
 			return rlk_error(error, REDLOCK_EINVAL,
 					 "expected two lists of nodes at most: old | new");
@@ -108,8 +115,11 @@ int rlk_parsed_nodes_read(struct redlock_client *client, struct rlk_parsed_nodes
 			  const char *const *urls, size_t url_count, struct redlock_error *error)
 {
 	*given = rlk_calloc(client, sizeof **given);
-	return *given == NULL ? rlk_error_of_status(error, REDLOCK_ENOMEM)
-			      : read_lists(*given, urls, url_count, error);
+	if (*given == NULL) {
+		return rlk_error_of_status(error, REDLOCK_ENOMEM);
+	}
+	(*given)->key_format = client->options.key_format;
+	return read_lists(*given, urls, url_count, error);
 }
 
 void rlk_parsed_nodes_free(struct redlock_client *client, struct rlk_parsed_nodes *given)

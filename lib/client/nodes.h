@@ -9,6 +9,7 @@
 
 /* What a program has given: each server once, and in which lists it is. */
 struct rlk_parsed_nodes {
+	const char *key_format;
 	unsigned count;
 	uint32_t lists[RLK_LISTS_MAX]; /* Sets of these. */
 	struct rlk_url urls[REDLOCK_NODES_MAX];

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "../redis/connect.h"
+#include "../redis/groups.h"
 #include "../redis/recheck.h"
 #include "client.h"
 #include "memory.h"
@@ -94,6 +95,12 @@ static void release(void *world, void *block)
 	rlk_free(world, block);
 }
 
+static void prepare_node(void *world, unsigned node)
+{
+	struct redlock_client *client = world;
+	rlk_groups_prepare(&client->link[node]);
+}
+
 static void connect_node(void *world, unsigned node)
 {
 	struct redlock_client *client = world;
@@ -138,8 +145,9 @@ static void trace(void *world, const char *line)
 
 #define COMMON_PORTS                                                                               \
 	.now_us = now_us, .wall_us = wall_us, .token = token, .alloc = alloc, .free = release,     \
-	.connect = connect_node, .disconnect = disconnect_node, .send = send_command,              \
-	.doubt = doubt_node, .recheck = recheck_node, .listen = listen_to_node
+	.prepare = prepare_node, .connect = connect_node, .disconnect = disconnect_node,           \
+	.send = send_command, .doubt = doubt_node, .recheck = recheck_node,                        \
+	.listen = listen_to_node
 
 const struct rlk_ports rlk_client_ports = {COMMON_PORTS};
 const struct rlk_ports rlk_client_ports_traced = {COMMON_PORTS, .trace = trace};

@@ -11,6 +11,7 @@
 #include "../config/settings.h"
 #include "../core/change.h"
 #include "../redis/connect.h"
+#include "../redis/groups.h"
 #include "../text/restart_advice.h"
 #include "../text/status.h"
 #include "client.h"
@@ -76,7 +77,7 @@ static void set_addresses(struct redlock_client *client, const struct rlk_parsed
 			rlk_link_move(&client->link[at], &client->links, &client->nodes[at],
 				      &given->urls[i]);
 		} else {
-			client->link[at].url = given->urls[i]; /* With another password, perhaps. */
+			rlk_link_update(&client->link[at], &given->urls[i]);
 		}
 	}
 }
@@ -212,6 +213,9 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 	}
 	if (status == 0) {
 		status = rlk_credentials_files_change(client, given, plan.places, files, error);
+	}
+	if (status == 0 && !rlk_groups_open(&client->links, given->urls, given->count)) {
+		status = rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
 	if (status == 0) {
 		set_addresses(client, given, &plan);

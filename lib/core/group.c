@@ -83,6 +83,9 @@ static void hang_up(struct rlk_group *group, struct rlk_witness *witness)
 static void drop(struct rlk_group *group, struct rlk_witness *witness)
 {
 	hang_up(group, witness);
+	if (group->ports->forget != NULL) {
+		group->ports->forget(witness);
+	}
 	rlk_witnesses_remove(&group->witnesses, witness);
 }
 

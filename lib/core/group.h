@@ -19,6 +19,8 @@ struct rlk_group_ports {
 	/* Drop its connection. If it is still busy, it has timed out, and the driver may replace
 	 * witness->error with a more exact one. */
 	void (*hang_up)(struct rlk_group *group, struct rlk_witness *witness);
+	/* The witness is about to be freed. May be NULL. */
+	void (*forget)(struct rlk_witness *witness);
 	/* Describe why @voter has no confirmed master. */
 	void (*explain)(const struct rlk_group *group, unsigned voter, struct rlk_node_error *why);
 	/* @missing witnesses appear to be gone for good. */

@@ -112,6 +112,7 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 		rlk_restart_guard_by_script(link);
 		decide(link->all);
 	} else {
+		link->login.admitted = true;
 		rlk_restart_guard_on_reply(link, reply);
 	}
 }
@@ -188,22 +189,12 @@ static void on_looked(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-/* The number of bytes that precede the name in a key. The format has exactly one %s. */
-static size_t prefix_len(const char *format)
-{
-	size_t len = 0;
-
-	for (; format[0] != '%' || format[1] != 's'; len++) {
-		format += format[0] == '%' ? 2 : 1;
-	}
-	return len;
-}
-
 static void look(struct rlk_link *link, const char *cursor)
 {
 	struct rlk_cluster *cluster = link->all->cluster;
-	size_t before = prefix_len(link->all->others.key_format);
-	const char *key = link->all->incarnation_key, *name = key + before;
+	size_t before = rlk_key_format_prefix_len(link->all->others.key_format) +
+			(link->tag.text != NULL ? strlen(link->tag.text) : 0);
+	const char *key = rlk_link_incarnation_key(link), *name = key + before;
 	const char *find_locks = rlk_scripts[RLK_SCRIPT_FIND_LOCKS].text;
 	const char *argv[] = {"EVAL", find_locks, "0", cursor, key, name + strlen(INCARNATION)};
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};

@@ -16,13 +16,13 @@
  *   - The callbacks of a context that we have closed find NULL in ac->data, and do nothing. */
 #include "connect.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "../core/validity.h"
 #include "admit.h"
 #include "dial.h"
+#include "groups.h"
 #include "link.h"
 #include "login.h"
 #include "phrases.h"
@@ -58,7 +58,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 		set_patience(link, 1);
 	}
 	link->connecting.connected_us = rlk_now(link->all->cluster);
-	if (!rlk_dial_done(link, ac, status, &link->tls, &link->error)) {
+	if (!rlk_dial_done(rlk_target_of(link), ac, status, &link->tls, &link->error)) {
 		rlk_link_fail(link, link->error.code, link->error.text);
 	}
 }
@@ -84,7 +84,7 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	link->ac = NULL; /* hiredis frees it. */
 	rlk_liveness_end(link);
 	rlk_subscriber_close(&link->subscriber);
-	rlk_dial_lost(link, ac, &link->tls, link->node->state == RLK_UP, &why);
+	rlk_dial_lost(rlk_target_of(link), ac, &link->tls, link->node->state == RLK_UP, &why);
 	if (link->node->state == RLK_UP) {
 		rlk_link_lost(link, &why);
 	} else if (!link->connecting.failed) {
@@ -104,14 +104,14 @@ static void connect_to_next(struct rlk_link *link)
 	link->connecting.address++;
 	link->connecting.hurried = !link->connecting.second_time &&
 				   link->connecting.address < link->connecting.address_count;
-	ac = rlk_dial(link, &use, &link->tls, &link->error);
+	ac = rlk_dial(rlk_target_of(link), &use, &link->tls, &link->error);
 	if (ac == NULL) {
 		rlk_link_fail(link, link->error.code, link->error.text);
 		return;
 	}
 	link->ac = ac;
 	ac->data = link;
-	link->wire_node = (struct rlk_wire_node){0};
+	link->wire_node = (struct rlk_wire_node){.tagged = link->tag.text != NULL};
 	link->key_type = (struct rlk_key_type){0};
 	link->login.greeted = false;
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
@@ -169,6 +169,7 @@ static void on_lookups_answered(void *data)
 	struct rlk_links *all = data;
 	unsigned i;
 
+	rlk_groups_visit(all, rlk_witness_resolved);
 	for (i = 0; i < all->cluster->node_count; i++) {
 		struct rlk_link *link = &all->links[i];
 		const struct rlk_found *found = link->connecting.lookup != NULL
@@ -183,23 +184,13 @@ static void on_lookups_answered(void *data)
 	}
 }
 
-/* Returns 0, or an errno value. */
-static int start_lookup(struct rlk_link *link)
-{
-	struct rlk_links *all = link->all;
-
-	if (all->resolver == NULL) {
-		all->resolver = rlk_resolver_open(&all->ios, on_lookups_answered, all);
-	}
-	return all->resolver == NULL
-		       ? ENOMEM
-		       : rlk_lookup_start(&link->connecting.lookup, all->resolver, link->url.host);
-}
-
 static void resolve(struct rlk_link *link)
 {
 	const struct rlk_found *found;
-	int failed = link->connecting.lookup == NULL ? start_lookup(link) : 0;
+	int failed =
+		link->connecting.lookup == NULL
+			? rlk_links_look_up(link->all, &link->connecting.lookup, link->url.host)
+			: 0;
 
 	if (failed != 0) {
 		recall(link, strerror(failed));
@@ -264,8 +255,24 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	}
 }
 
+static void point_to_master(struct rlk_link *link)
+{
+	const struct rlk_term *term = &link->node->term;
+	const struct rlk_address *master = &term->group->masters[term->voter].server.address;
+
+	if (strcmp(link->url.host, master->host) != 0) {
+		rlk_link_forget_lookup(link);
+		link->connecting.address_count = 0;
+		memcpy(link->url.host, master->host, sizeof link->url.host);
+	}
+	link->url.port = master->port;
+}
+
 void rlk_link_connect(struct rlk_link *link)
 {
+	if (link->url.group != RLK_URL_SERVER) {
+		point_to_master(link);
+	}
 	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
 		link->connecting.second_time = false;
 	link->connecting.address = 0;
@@ -301,6 +308,7 @@ void rlk_link_disconnect(struct rlk_link *link)
 
 void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node)
 {
+	all->resolved = on_lookups_answered;
 	link->all = all;
 	link->node = node;
 	link->connecting.patience.fire = on_patience;
@@ -320,10 +328,21 @@ void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 	link->guard.seen[0] = '\0';
 }
 
+void rlk_link_update(struct rlk_link *link, const struct rlk_url *url)
+{
+	struct rlk_address server = {.port = link->url.port};
+
+	memcpy(server.host, link->url.host, sizeof server.host);
+	link->url = *url;
+	memcpy(link->url.host, server.host, sizeof server.host);
+	link->url.port = server.port;
+}
+
 void rlk_links_close(struct rlk_links *all)
 {
 	unsigned i;
 
+	rlk_groups_close(all);
 	for (i = 0; i < all->cluster->node_count; i++) {
 		rlk_link_forget_lookup(&all->links[i]);
 	}

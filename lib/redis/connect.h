@@ -28,10 +28,12 @@ void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 /* Point the link to a new server, or to its first one. It must not be connected. */
 void rlk_link_move(struct rlk_link *link, struct rlk_links *all, struct rlk_node *node,
 		   const struct rlk_url *url);
+/* Give the link another URL of the same node, and keep the server that it leads to. */
+void rlk_link_update(struct rlk_link *link, const struct rlk_url *url);
 /* The core's ports that make and end connections. */
 void rlk_link_connect(struct rlk_link *link);
 void rlk_link_disconnect(struct rlk_link *link);
-/* End all look-ups, and close the resolver's handle on the loop. */
+/* End all groups and look-ups, and close the resolver's handle on the loop. */
 void rlk_links_close(struct rlk_links *all);
 
 #endif

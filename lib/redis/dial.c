@@ -1,6 +1,6 @@
 /* dial.c - what all connections to a node have in common: the one for commands, the subscriber's,
- * and that of a liveness check. Opens one to the link's current address, builds its first command,
- * and explains why it has ended. */
+ * that of a liveness check, and those to witnesses. Opens one, builds its first command, and
+ * explains why it has ended. */
 #include "dial.h"
 
 #include <errno.h>
@@ -13,6 +13,19 @@
 
 /* ---- Connecting ------------------------------------------------------------------------------ */
 
+struct rlk_target rlk_target_of(const struct rlk_link *link)
+{
+	return (struct rlk_target){
+		.all = link->all,
+		.url = &link->url,
+		.host = link->url.host,
+		.ip = rlk_link_ip(link),
+		.port = link->url.port,
+		.greeted = link->login.greeted,
+		.secrets = {RLK_PASSWORDS_OF(link)},
+	};
+}
+
 /* hiredis keeps only the text of a failure to connect, but leaves its number in errno. */
 static void system_error(struct rlk_node_error *why, const redisAsyncContext *ac, int error)
 {
@@ -20,22 +33,20 @@ static void system_error(struct rlk_node_error *why, const redisAsyncContext *ac
 			   ac->c.errstr[0] != '\0' ? ac->c.errstr : strerror(error));
 }
 
-static redisAsyncContext *begin(const struct rlk_link *link)
+static redisAsyncContext *begin(struct rlk_target to)
 {
-	const struct rlk_url *url = &link->url;
+	const struct rlk_url *url = to.url;
 
 	rlk_socket_prepare();
 	errno = 0;
-	return url->kind == RLK_URL_UNIX
-		       ? redisAsyncConnectUnix(url->path)
-		       : redisAsyncConnect(link->connecting.addresses[link->connecting.address - 1],
-					   (int)url->port);
+	return url->kind == RLK_URL_UNIX ? redisAsyncConnectUnix(url->path)
+					 : redisAsyncConnect(to.ip, (int)to.port);
 }
 
-redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
+redisAsyncContext *rlk_dial(struct rlk_target to, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
-	redisAsyncContext *ac = begin(link);
+	redisAsyncContext *ac = begin(to);
 	int error = errno;
 
 	*tls = (struct rlk_tls_peer){0};
@@ -52,10 +63,10 @@ redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
 		return NULL;
 	}
 	if (ac != NULL) {
-		rlk_socket_tune(ac->c.fd, &link->url);
+		rlk_socket_tune(ac->c.fd, to.url);
 	}
 	if (ac == NULL ||
-	    !rlk_io_attach(&link->all->ios, ac, use, link->url.kind == RLK_URL_TLS ? tls : NULL)) {
+	    !rlk_io_attach(&to.all->ios, ac, use, to.url->kind == RLK_URL_TLS ? tls : NULL)) {
 		rlk_node_error_set(why, REDLOCK_NODE_ERROR_OTHER, "out of memory");
 		if (ac != NULL) {
 			redisAsyncFree(ac);
@@ -84,18 +95,18 @@ static void renew_tls_files(struct rlk_links *all)
 	}
 }
 
-bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
+bool rlk_dial_done(struct rlk_target to, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why)
 {
 	if (status != REDIS_OK) {
 		system_error(why, ac, errno);
 		return false;
 	}
-	if (link->url.kind != RLK_URL_TLS) {
+	if (to.url->kind != RLK_URL_TLS) {
 		return true;
 	}
-	renew_tls_files(link->all);
-	if (!rlk_tls_start(&link->all->tls, tls, ac, link->url.host, why->text, sizeof why->text)) {
+	renew_tls_files(to.all);
+	if (!rlk_tls_start(&to.all->tls, tls, ac, to.host, why->text, sizeof why->text)) {
 		why->code = REDLOCK_NODE_ERROR_OTHER;
 		return false;
 	}
@@ -157,27 +168,27 @@ bool rlk_dial_lacks_hello(const redisReply *reply)
 /* ---- Why a connection has ended -------------------------------------------------------------- */
 
 /* Guess why a server has ended a connection before its first reply, without giving a reason. */
-static const char *hint(const struct rlk_link *link, const redisAsyncContext *ac,
+static const char *hint(struct rlk_target to, const redisAsyncContext *ac,
 			const struct rlk_tls_failure *tls)
 {
 	const struct rlk_io_end *end = rlk_io_end(ac);
 	bool hung_up =
 		ac->c.err == REDIS_ERR_EOF || end->error == ECONNRESET || end->error == EPIPE;
 
-	if (hung_up && tls->asked && !link->login.greeted) {
+	if (hung_up && tls->asked && !to.greeted) {
 		return "; if it requires a client certificate, set tls-cert and tls-key";
 	}
 	if (hung_up && tls->in_handshake) {
 		return "; check whether the server has reached maxclients, or is down behind a "
 		       "proxy";
 	}
-	if ((hung_up || end->tls_alert) && link->url.kind == RLK_URL_TCP && !link->login.greeted) {
+	if ((hung_up || end->tls_alert) && to.url->kind == RLK_URL_TCP && !to.greeted) {
 		return "; if that port uses TLS, write rediss://";
 	}
 	return "";
 }
 
-void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
+void rlk_dial_lost(struct rlk_target to, const redisAsyncContext *ac,
 		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why)
 {
 	const struct rlk_io_end *end = rlk_io_end(ac);
@@ -186,13 +197,13 @@ void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
 	struct rlk_node_error cause = {.code = rlk_errno_code(end->error)};
 
 	if (end->refused) {
-		rlk_server_error_unasked(link, &cause, ac->c.errstr);
+		rlk_server_error_quote(&cause, ac->c.errstr, to.secrets);
 	} else if (tls->failure.cause != RLK_TLS_FINE) {
 		rlk_node_error_of_tls(&cause, &tls->failure);
 		what = logged_in ? what : "TLS";
 	} else {
-		rlk_server_text(link, cause.text, sizeof cause.text, text, strlen(text));
-		guess = logged_in ? "" : hint(link, ac, &tls->failure);
+		rlk_quote(cause.text, sizeof cause.text, text, strlen(text), to.secrets);
+		guess = logged_in ? "" : hint(to, ac, &tls->failure);
 		if (ac->c.err == REDIS_ERR_PROTOCOL) {
 			cause.code = REDLOCK_NODE_ERROR_PROTOCOL;
 			what = "connection lost: " RLK_PHRASE_UNEXPECTED;

@@ -5,22 +5,37 @@
 #include "credentials.h"
 #include "io.h"
 #include "node_error.h"
+#include "server_error.h"
 #include "tls.h"
 
 struct rlk_link;
 
 #define RLK_GREETING_MAX 7
 
-/* Begin to connect to the current address of @link. The caller sets the callbacks and the data of
+/* The server at the other end of a connection. */
+struct rlk_target {
+	struct rlk_links *all;
+	const struct rlk_url *url; /* Of the node: says how to connect. */
+	const char *host;	   /* The name that its certificate must have. */
+	const char *ip;
+	unsigned port;
+	bool greeted;				    /* It has said something. */
+	struct rlk_secret secrets[RLK_SECRETS_MAX]; /* What its replies may repeat. */
+};
+
+/* The current address of @link. */
+struct rlk_target rlk_target_of(const struct rlk_link *link);
+
+/* Begin to connect. The caller sets the callbacks and the data of
  * the context, which @tls must outlive. NULL: it has failed, and @why has the reason. */
-redisAsyncContext *rlk_dial(struct rlk_link *link, const struct rlk_io_use *use,
+redisAsyncContext *rlk_dial(struct rlk_target to, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the connect callback, before errno changes. False: the connection has failed, and @why
  * has the reason. */
-bool rlk_dial_done(struct rlk_link *link, const redisAsyncContext *ac, int status,
+bool rlk_dial_done(struct rlk_target to, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why);
 /* Call in the disconnect callback: writes the reason to @why. */
-void rlk_dial_lost(const struct rlk_link *link, const redisAsyncContext *ac,
+void rlk_dial_lost(struct rlk_target to, const redisAsyncContext *ac,
 		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why);
 /* The reason for a connection that has timed out; @ac may be NULL. */
 void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,

@@ -476,7 +476,8 @@ bool rlk_wire_is_made(const struct rlk_wire *wire, const struct rlk_request *req
 {
 	return wire->for_all && request->round != 0 && wire->made_for.round == request->round &&
 	       wire->made_for.asker == request->asker && wire->made_for.op == request->op &&
-	       !node->native && (wire->script == RLK_SCRIPTS || is_loaded(node, wire->script));
+	       !node->native && !node->tagged &&
+	       (wire->script == RLK_SCRIPTS || is_loaded(node, wire->script));
 }
 
 enum rlk_script_id rlk_encode(struct rlk_wire *wire, const struct rlk_command *command,

@@ -30,8 +30,8 @@
 #else
 #define AT_ONCE_BYTES 8192
 #endif
-/* SUBSCRIBE follows a log-in in one write. */
-#define SECRET_ROOM 256
+/* SUBSCRIBE, or the questions for a Sentinel, follow a log-in in one write. */
+#define SECRET_ROOM 1024
 /* The first byte of a TLS record that contains an alert. */
 #define TLS_ALERT 0x15
 

@@ -122,8 +122,9 @@ static void follow_up(struct rlk_link *link, const struct rlk_request *request, 
 	}
 	state->sign_us = rlk_later(at_us, SIGN_PAUSE_US);
 	state->other_us = rlk_later(at_us, OTHER_PAUSE_US);
-	name = rlk_request_describe(request).name;
-	state->asks = link->wire_node.native ? ask_native(link, name) : ask_by_script(link, name);
+	name = rlk_link_keys(link, rlk_request_describe(request).name);
+	state->asks = name != NULL &&
+		      (link->wire_node.native ? ask_native(link, name) : ask_by_script(link, name));
 }
 
 void rlk_key_type_heard(struct rlk_link *link, const struct rlk_request *request,

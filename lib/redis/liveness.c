@@ -107,7 +107,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		check->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(check), ac, status, &check->tls, &why)) {
+	if (!rlk_dial_done(rlk_target_of(link_of(check)), ac, status, &check->tls, &why)) {
 		go_on_in(check, 0);
 	}
 }
@@ -129,7 +129,7 @@ static bool dial(struct rlk_link *link)
 	struct rlk_liveness *check = &link->liveness;
 	struct rlk_node_error why;
 
-	check->ac = rlk_dial(link, &use, &check->tls, &why);
+	check->ac = rlk_dial(rlk_target_of(link), &use, &check->tls, &why);
 	if (check->ac == NULL) {
 		return false;
 	}

@@ -4,6 +4,7 @@
  *   SELECT, INFO, CONFIG GET       which process, which role, how durable?
  *   PTTL                           in a Redis Cluster, without a hash tag: which shard to suggest?
  *   enrol script                   since when has it kept its data?
+ *   term script                    in a group: since when has it been the master?
  *
  * A restart breaks every connection, so asking on each new one is enough to notice it. What a
  * server's ACL does not let us know is treated as bad news: not durable, or, where the restart
@@ -35,8 +36,10 @@ static bool is_beside_its_master(const struct rlk_link *link)
 /* After a look-up failed: is this the very server that was there before? */
 static bool is_trusted(const struct rlk_link *link)
 {
-	return !link->connecting.recalled || (link->server.run_id[0] != '\0' &&
-					      strcmp(link->server.run_id, link->node->run_id) == 0);
+	/* The term script compares the ID of a Cluster's master. */
+	return !link->connecting.recalled || link->url.group == RLK_URL_CLUSTER ||
+	       (link->server.run_id[0] != '\0' &&
+		strcmp(link->server.run_id, link->node->run_id) == 0);
 }
 
 /* The program may have asked to do without nodes whose restarts this client cannot notice. */
@@ -52,6 +55,10 @@ static void exclude_unseen(struct rlk_link *link)
 		rlk_node_error_set(
 			why, rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_NO_RUN_ID),
 			"node_may_change: %s, so it cannot be " RLK_PHRASE_NO_RUN_ID, unseen);
+	} else if (link->url.group != RLK_URL_SERVER) {
+		rlk_node_error_set(why,
+				   rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_NO_RUN_ID),
+				   "%s, so the master cannot be " RLK_PHRASE_NO_RUN_ID, unseen);
 	} else if (link->all->refuses_unseen) {
 		rlk_node_error_set(
 			why, rlk_server_info_unseen_code(link, REDLOCK_NODE_ERROR_UNSEEN_FAILOVER),
@@ -82,7 +89,8 @@ static void ask_for_tag_shard(struct rlk_link *link)
 	const char *ours = link->all->incarnation_key;
 	char key[RLK_NODE_ERROR_MAX + sizeof RLK_HASH_TAG];
 
-	if (!rlk_server_info_is_cluster(link) || rlk_key_format_has_hash_tag(link)) {
+	if (!rlk_server_info_is_cluster(link) || link->url.group != RLK_URL_SERVER ||
+	    rlk_key_format_has_hash_tag(link->all->others.key_format)) {
 		return;
 	}
 	snprintf(key, sizeof key, "%.*s%s", strchr(ours, '{') == NULL ? RLK_NODE_ERROR_MAX : 0,
@@ -99,6 +107,12 @@ static void enrol(struct rlk_link *link)
 				   RLK_PHRASE_SENTINEL ", which keeps no locks");
 	} else if (login->no_select.code != REDLOCK_NODE_ERROR_NONE) {
 		rlk_link_fail(link, login->no_select.code, login->no_select.text);
+		return;
+	}
+	if (link->url.group != RLK_URL_SERVER && rlk_server_info_is_no_master(link)) {
+		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER,
+			      "the group names a server that has another role: a failover may be "
+			      "in progress");
 		return;
 	}
 	if (is_beside_its_master(link)) {

@@ -25,6 +25,9 @@ struct rlk_login {
 	bool found;
 	unsigned looks;
 	char was[RLK_INCARNATION_MAX];
+	bool admitted;	  /* By this login. */
+	uint64_t term_us; /* As in struct rlk_enrolment. */
+	bool term_admitted;
 	struct rlk_node_error no_select;    /* The error of a server without SELECT. */
 	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
 };

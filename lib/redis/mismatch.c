@@ -491,7 +491,7 @@ static void send_refresh(struct rlk_link *link)
 {
 	struct rlk_wire *wire = &link->all->wire;
 	const char *argv[4 + RLK_OTHERS_ARGS] = {"EVAL", rlk_scripts[RLK_SCRIPT_CLIENTS].text, "1",
-						 link->all->incarnation_key};
+						 rlk_link_incarnation_key(link)};
 	int more = rlk_mismatch_args(link, argv + 4);
 
 	if (more == 0 || !link->found.asks || link->found.pending || link->connecting.failed ||

@@ -38,6 +38,12 @@
 #define RLK_PHRASE_SELF_SIGNED "self-signed"
 #define RLK_PHRASE_CONNECTING "not connected yet"
 #define RLK_PHRASE_SHORT_TTL "ms allows only"
+#define RLK_PHRASE_UNCONFIRMED "is confirmed by"
+#define RLK_PHRASE_GROUP_SIZE "the largest supported group has"
+#define RLK_PHRASE_NOT_WITNESS "does not answer as a "
+#define RLK_PHRASE_SENTINEL_AUTH "login to the Sentinel failed"
+#define RLK_PHRASE_SLOT "the slot of the locks is unavailable"
+#define RLK_PHRASE_MASTER_VOTES "master, votes in"
 
 /* lib/core writes these two without this header. The live tests notice if they differ, since they
  * compare the next steps by code and by text for every report. */

@@ -891,5 +891,44 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		},
 		11,
 	},
+	[RLK_SCRIPT_TERM] = {
+		"local t = redis.call('TIME')\n"
+		"local now = t[1] * 1000000 + t[2]\n"
+		"local shown = string.format('%.0f', now)\n"
+		"local function is_this_server(id, epoch)\n"
+		"  local nodes = redis.call('CLUSTER', 'NODES')\n"
+		"  local own_id, own_epoch =\n"
+		"    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n"
+		"  return own_id == id and own_epoch == epoch\n"
+		"end\n"
+		"local function judge(text, epoch, admits)\n"
+		"  local run_id, born, was_epoch, since, admitted =\n"
+		"    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n"
+		"  if not since then return shown, admits end\n"
+		"  if run_id ~= ARGV[1] or was_epoch ~= epoch then return shown, '0' end\n"
+		"  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n"
+		"  return since, admits == '1' and admits or admitted\n"
+		"end\n"
+		"local epoch = ARGV[3]\n"
+		"if ARGV[4] ~= '' then\n"
+		"  if not is_this_server(ARGV[4], epoch) then\n"
+		"    return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\n"
+		"  end\n"
+		"  epoch = '0'\n"
+		"end\n"
+		"local old = redis.call('GET', KEYS[1]) or ''\n"
+		"local since, admitted = judge(old, epoch, ARGV[5])\n"
+		"local text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\n"
+		"if text ~= old then redis.call('SET', KEYS[1], text) end\n"
+		"return {since, shown, admitted}",
+		"f2db88b10638b0e613258ecedd702f604916fd3e",
+		(const char *const[]){
+			[1] = "+time",
+			[5] = "+cluster",
+			[25] = "+get",
+			[28] = "+set",
+		},
+		29,
+	},
 };
 /* clang-format on */

@@ -108,16 +108,7 @@ static enum redlock_node_error quote_error(char *out, size_t size, const char *e
 	return code;
 }
 
-static struct rlk_secret secret(const char *password)
-{
-	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
-}
-
-/* The secrets that the reply to any command of @link may repeat. */
-#define PASSWORDS(link)                                                                            \
-	((struct rlk_secret[RLK_SECRETS_MAX]){secret((link)->url.password),                        \
-					      secret((link)->credentials.password),                \
-					      secret((link)->subscriber.credentials.password)})
+#define PASSWORDS(link) ((struct rlk_secret[RLK_SECRETS_MAX]){RLK_PASSWORDS_OF(link)})
 
 void rlk_server_text(const struct rlk_link *link, char *out, size_t size, const char *text,
 		     size_t len)
@@ -238,20 +229,6 @@ bool rlk_rights_forbid_scripts(const char *error)
 
 /* ---- Redis Cluster --------------------------------------------------------------------------- */
 
-/* Only the first pair of braces in a key counts, so it must come before the name. */
-bool rlk_key_format_has_hash_tag(const struct rlk_link *link)
-{
-	const char *at = link->all->others.key_format, *open = NULL;
-
-	for (; *at != '\0' && strncmp(at, "%s", 2) != 0; at += *at == '%' ? 2 : 1) {
-		if (*at == '}' && open != NULL) {
-			return at > open + 1;
-		}
-		open = open == NULL && *at == '{' ? at : open;
-	}
-	return false;
-}
-
 /* Read "MOVED <slot> <host>:<port>". Servers write IPv6 addresses
  * without brackets, and no host if it is the one that the client has connected to. */
 static void read_moved(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX], const char *text)
@@ -312,7 +289,15 @@ static const char *slot_error(const char *text)
 	return rlk_reply_says(text, "hash to the same slot") ? "CROSSSLOT" : NULL;
 }
 
-/* If @reply is such an error, replace its quotation @text with the key format and the shard to
+/* Does the error say that the slot is moving, has moved, or has no master? */
+static bool is_about_slot(const char *error)
+{
+	return rlk_wire_is_error(error, "MOVED") || rlk_wire_is_error(error, "ASK") ||
+	       rlk_wire_is_error(error, "TRYAGAIN") || rlk_wire_is_error(error, "CLUSTERDOWN") ||
+	       rlk_reply_says(error, "non local key");
+}
+
+/* If @reply is a slot error, replace its quotation @text with the key format and the shard to
  * use. The server's words stay if the shard is unknown, or if its address would be cut off.
  * Returns the code of the new text, or REDLOCK_NODE_ERROR_NONE. */
 static enum redlock_node_error name_shard(const struct rlk_link *link, char *text, size_t size,
@@ -326,7 +311,7 @@ static enum redlock_node_error name_shard(const struct rlk_link *link, char *tex
 	enum redlock_node_error code = REDLOCK_NODE_ERROR_NONE;
 	int len = 0;
 
-	if (error == NULL) {
+	if (error == NULL || link->url.group == RLK_URL_CLUSTER) {
 		return REDLOCK_NODE_ERROR_NONE;
 	}
 	quote_shard(link, shard, reply, secrets);
@@ -336,7 +321,7 @@ static enum redlock_node_error name_shard(const struct rlk_link *link, char *tex
 			       "%s: " RLK_PHRASE_NO_HASH_TAG
 			       ", and the key format '%s%%s' belongs to the shard %s",
 			       error, RLK_HASH_TAG, link->login.tag_shard);
-	} else if (shard[0] != '\0' && rlk_key_format_has_hash_tag(link) &&
+	} else if (shard[0] != '\0' && rlk_key_format_has_hash_tag(ours) &&
 		   strlen(ours) < sizeof format) {
 		rlk_quote(format, sizeof format, ours, strlen(ours), none);
 		code = REDLOCK_NODE_ERROR_WRONG_SHARD;
@@ -375,7 +360,7 @@ static void describe(struct rlk_link *link, struct rlk_node_error *out, const re
 	note_right(link, right, reply, script);
 	if (of_key && link->node->state != RLK_UP) {
 		/* The user does not expect the key that a login needs. */
-		const char *key = link->all->incarnation_key;
+		const char *key = rlk_link_incarnation_key(link);
 
 		rlk_quote(right + 1, sizeof right - 1, key, strlen(key), none);
 	}
@@ -383,6 +368,11 @@ static void describe(struct rlk_link *link, struct rlk_node_error *out, const re
 		snprintf(out->text + len, sizeof out->text - len, RLK_PHRASE_LACKS "%s: ", right);
 		len = strlen(out->text);
 		out->code = of_key ? REDLOCK_NODE_ERROR_NOPERM_KEY : REDLOCK_NODE_ERROR_NOPERM;
+	}
+	if (link->url.group == RLK_URL_CLUSTER && is_about_slot(error)) {
+		snprintf(out->text + len, sizeof out->text - len, RLK_PHRASE_SLOT ": ");
+		len = strlen(out->text);
+		out->code = REDLOCK_NODE_ERROR_SLOT;
 	}
 	code = quote_error(out->text + len, sizeof out->text - len, error, (size_t)reply->len,
 			   secrets);
@@ -417,15 +407,15 @@ void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const r
 	describe(link, out, reply, rlk_wire_script(command),
 		 (struct rlk_secret[RLK_SECRETS_MAX]){
 			 {command->token, command->token_len},
-			 secret(link->url.password),
-			 secret(link->subscriber.credentials.password),
+			 rlk_secret_of(link->url.password),
+			 rlk_secret_of(link->subscriber.credentials.password),
 		 });
 }
 
-void rlk_server_error_unasked(const struct rlk_link *link, struct rlk_node_error *out,
-			      const char *error)
+void rlk_server_error_quote(struct rlk_node_error *out, const char *error,
+			    const struct rlk_secret secrets[RLK_SECRETS_MAX])
 {
-	out->code = quote_error(out->text, sizeof out->text, error, strlen(error), PASSWORDS(link));
+	out->code = quote_error(out->text, sizeof out->text, error, strlen(error), secrets);
 }
 
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,

@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #include "../core/node.h"
 #include "node_error.h"
@@ -21,6 +22,16 @@ struct rlk_secret {
 };
 
 #define RLK_SECRETS_MAX 3
+
+static inline struct rlk_secret rlk_secret_of(const char *password)
+{
+	return (struct rlk_secret){password, password == NULL ? 0 : strlen(password)};
+}
+
+/* The secrets that the reply to any command of @link may repeat. */
+#define RLK_PASSWORDS_OF(link)                                                                     \
+	rlk_secret_of((link)->url.password), rlk_secret_of((link)->credentials.password),          \
+		rlk_secret_of((link)->subscriber.credentials.password)
 
 /* Write what is fit of @text to @out, NUL-terminated, cut to @size. */
 void rlk_quote(char *out, size_t size, const char *text, size_t len,
@@ -52,8 +63,6 @@ bool rlk_rights_forbid_scripts(const char *error);
  * with different key formats do not exclude each other. */
 #define RLK_HASH_TAG "{redlock}"
 
-/* Does the key format put all keys into one slot of a Redis Cluster, whatever their names? */
-bool rlk_key_format_has_hash_tag(const struct rlk_link *link);
 /* If @error is MOVED, write the address that it names to @out, as it would be in a URL. Otherwise,
  * or if that is no address, @out is empty. It is for messages only: nothing connects to it. */
 void rlk_server_error_shard(const struct rlk_link *link, char out[RLK_NODE_ERROR_MAX],
@@ -73,9 +82,9 @@ void rlk_server_error_about(struct rlk_link *link, struct rlk_node_error *out, c
 /* As rlk_server_error_of_script(), for the reply to @command, whose owner token is a secret. */
 void rlk_server_error(struct rlk_link *link, struct rlk_node_error *out, const redisReply *reply,
 		      const struct rlk_command *command);
-/* Describe and classify an @error that the server has sent without a request. */
-void rlk_server_error_unasked(const struct rlk_link *link, struct rlk_node_error *out,
-			      const char *error);
+/* Describe and classify an @error that answers no command of a link. */
+void rlk_server_error_quote(struct rlk_node_error *out, const char *error,
+			    const struct rlk_secret secrets[RLK_SECRETS_MAX]);
 /* Only note the missing right. */
 void rlk_server_error_note_right(struct rlk_link *link, const redisReply *error,
 				 enum rlk_script_id script);

@@ -280,7 +280,8 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		subscriber->ac = NULL; /* hiredis frees it. */
 	}
-	if (!rlk_dial_done(link_of(subscriber), ac, status, &subscriber->tls, &why)) {
+	if (!rlk_dial_done(rlk_target_of(link_of(subscriber)), ac, status, &subscriber->tls,
+			   &why)) {
 		fail(subscriber, false, why.code, why.text);
 	}
 }
@@ -295,7 +296,8 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 		return;
 	}
 	subscriber->ac = NULL; /* hiredis frees it. */
-	rlk_dial_lost(link_of(subscriber), ac, &subscriber->tls, subscriber->subscribed, &why);
+	rlk_dial_lost(rlk_target_of(link_of(subscriber)), ac, &subscriber->tls,
+		      subscriber->subscribed, &why);
 	rlk_credentials_drop(&subscriber->credentials);
 	fail(subscriber, false, why.code, why.text);
 }
@@ -315,7 +317,7 @@ void rlk_subscriber_open(struct rlk_link *link)
 		 cluster->caller);
 	rlk_timer_set(&cluster->timers, &subscriber->patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
-	ac = rlk_dial(link, &use, &subscriber->tls, &subscriber->error);
+	ac = rlk_dial(rlk_target_of(link), &use, &subscriber->tls, &subscriber->error);
 	if (ac == NULL) {
 		fail(subscriber, false, subscriber->error.code, subscriber->error.text);
 		return;

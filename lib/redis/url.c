@@ -15,6 +15,8 @@
 #include "../text/secret.h"
 
 #define PORT_DEFAULT 6379
+#define SENTINEL_PORT_DEFAULT 26379
+#define SENTINELS_MIN 3
 #define QUERY_REFUSED "query: not supported: remove the '?' and the parameters after it"
 
 struct span {
@@ -169,7 +171,7 @@ static const char *parse_authority(struct rlk_url *url, struct span in)
 	if (bad != NULL) {
 		return bad;
 	}
-	url->port = PORT_DEFAULT;
+	url->port = url->group == RLK_URL_SENTINEL ? SENTINEL_PORT_DEFAULT : PORT_DEFAULT;
 	if (in.len == 0) {
 		return NULL;
 	}
@@ -269,12 +271,128 @@ static const char *parse_tcp(struct rlk_url *url, const char *text)
 	return parse_db(url, *text == '/' ? text + 1 : text);
 }
 
+/* url->hosts is "host port " for each witness. */
+bool rlk_url_next_host(const char **at, char host[RLK_HOST_MAX], unsigned *port)
+{
+	size_t len = strcspn(*at, " ");
+	struct span digits;
+
+	if (len == 0) {
+		return false;
+	}
+	snprintf(host, RLK_HOST_MAX, "%.*s", (int)len, *at);
+	digits = (struct span){*at + len + 1, strcspn(*at + len + 1, " ")};
+	*at = digits.from + digits.len + 1;
+	return number(digits, 65535, port);
+}
+
+static bool lists_host(const struct rlk_url *url, const char *host, unsigned port)
+{
+	const char *at = url->hosts;
+	struct rlk_address each;
+
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		if (each.port == port && strcasecmp(each.host, host) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static struct span take_until(const char **text, const char *ends)
+{
+	struct span part = {*text, strcspn(*text, ends)};
+
+	*text += part.len;
+	return part;
+}
+
+static bool skip(const char **text, const char *prefix)
+{
+	bool found = strncmp(*text, prefix, strlen(prefix)) == 0;
+
+	*text += found ? strlen(prefix) : 0;
+	return found;
+}
+
+static const char *parse_hosts(struct rlk_url *url, const char **text)
+{
+	unsigned count = 0;
+	const char *bad;
+	size_t len = 0;
+
+	do {
+		bad = parse_authority(url, take_until(text, ",/?#"));
+		if (bad != NULL) {
+			return bad;
+		}
+		if (lists_host(url, url->host, url->port)) {
+			return "host: listed twice";
+		}
+		len += (size_t)snprintf(url->hosts + len, sizeof url->hosts - len, "%s %u ",
+					url->host, url->port);
+		if (++count > RLK_GROUP_MAX || len >= sizeof url->hosts) {
+			return "host: too many: the limits are 64 hosts and 4095 bytes";
+		}
+	} while (skip(text, ","));
+	return url->group == RLK_URL_SENTINEL && count < SENTINELS_MIN
+		       ? "host: list at least three Sentinels, each by its own address: "
+			 "redis+sentinel://HOST,HOST,HOST/NAME"
+		       : NULL;
+}
+
+static const char *parse_sentinel(struct rlk_url *url, const char *text)
+{
+	char *value;
+
+	if (!skip(&text, "/") || !decode(take_until(&text, "/?#"), url->name, sizeof url->name) ||
+	    url->name[0] == '\0' || !is_shown_safely(url->name)) {
+		return "name: expected redis+sentinel://HOST,HOST,HOST/NAME";
+	}
+	if (skip(&text, "/") && !number(take_until(&text, "?#"), 65535, &url->db)) {
+		return "db: expected a number";
+	}
+	while (skip(&text, "?") || skip(&text, "&")) {
+		value = skip(&text, "sentinel_username=")   ? url->sentinel_user
+			: skip(&text, "sentinel_password=") ? url->sentinel_password
+							    : NULL;
+		if (value == NULL || !decode(take_until(&text, "&#"), value, RLK_SECRET_MAX)) {
+			return "query: expected sentinel_username or sentinel_password";
+		}
+	}
+	return *text == '\0' ? NULL : refuse_query(text);
+}
+
+static const char *parse_group(struct rlk_url *url, const char *text)
+{
+	const char *bad = parse_hosts(url, &text);
+
+	url->voters = 1;
+	if (bad != NULL) {
+		return bad;
+	}
+	if (url->group == RLK_URL_SENTINEL) {
+		return parse_sentinel(url, text);
+	}
+	skip(&text, "/");
+	url->voters = skip(&text, "?voters=3") ? RLK_VOTERS_MAX : 1;
+	return *text == '\0' ? NULL : "query: expected redis+cluster://HOST:PORT[?voters=3]";
+}
+
 static const struct {
 	const char *text;
 	enum rlk_url_kind kind;
+	enum rlk_url_group group;
 } schemes[] = {
-	{"redis://", RLK_URL_TCP},   {"rediss://", RLK_URL_TLS}, {"valkey://", RLK_URL_TCP},
-	{"valkeys://", RLK_URL_TLS}, {"unix://", RLK_URL_UNIX},
+	{"redis://", RLK_URL_TCP, RLK_URL_SERVER},
+	{"rediss://", RLK_URL_TLS, RLK_URL_SERVER},
+	{"valkey://", RLK_URL_TCP, RLK_URL_SERVER},
+	{"valkeys://", RLK_URL_TLS, RLK_URL_SERVER},
+	{"unix://", RLK_URL_UNIX, RLK_URL_SERVER},
+	{"redis+sentinel://", RLK_URL_TCP, RLK_URL_SENTINEL},
+	{"rediss+sentinel://", RLK_URL_TLS, RLK_URL_SENTINEL},
+	{"redis+cluster://", RLK_URL_TCP, RLK_URL_CLUSTER},
+	{"rediss+cluster://", RLK_URL_TLS, RLK_URL_CLUSTER},
 };
 
 /* Generated passwords often hold '/', '?' or '#', which end that part of a URL. The sign of it is
@@ -323,6 +441,7 @@ static const char *parse(struct rlk_url *url, const char *text)
 		return "scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://";
 	}
 	url->kind = schemes[i].kind;
+	url->group = schemes[i].group;
 	text += strlen(schemes[i].text);
 	if (has_split_password(url, text)) {
 		return "password: write / as %2F, ? as %3F and # as %23";
@@ -330,6 +449,9 @@ static const char *parse(struct rlk_url *url, const char *text)
 	bad = take_userinfo(url, &text);
 	if (bad != NULL) {
 		return bad;
+	}
+	if (url->group != RLK_URL_SERVER) {
+		return parse_group(url, text);
 	}
 	return url->kind == RLK_URL_UNIX ? parse_unix(url, text) : parse_tcp(url, text);
 }
@@ -389,6 +511,27 @@ static bool is_list(const char *text)
 	return false;
 }
 
+void rlk_address_show(char out[RLK_SHOWN_ADDRESS_MAX], const char *host, unsigned port)
+{
+	snprintf(out, RLK_SHOWN_ADDRESS_MAX, strchr(host, ':') == NULL ? "%s:%u" : "[%s]:%u", host,
+		 port);
+}
+
+/* A group is shown by its first witness, so that its name does not change in a failover. */
+void rlk_url_set_voter(struct rlk_url *url, unsigned voter)
+{
+	static const char *const names[RLK_VOTERS_MAX] = {"cluster", "cluster-2", "cluster-3"};
+	char first[RLK_SHOWN_ADDRESS_MAX];
+	const char *at = url->hosts;
+
+	url->voter = voter;
+	rlk_url_next_host(&at, url->host, &url->port);
+	rlk_address_show(first, url->host, url->port);
+	snprintf(url->address, sizeof url->address, "%.*s/%s",
+		 RLK_SHOWN_ADDRESS_MAX - RLK_MASTER_NAME_MAX - 1, first,
+		 url->group == RLK_URL_SENTINEL ? url->name : names[voter]);
+}
+
 const char *rlk_url_parse(struct rlk_url *url, const char *text)
 {
 	const char *bad;
@@ -402,16 +545,35 @@ const char *rlk_url_parse(struct rlk_url *url, const char *text)
 	}
 	if (url->kind == RLK_URL_UNIX) {
 		show_path(url->address, sizeof url->address, url->path);
+	} else if (url->group != RLK_URL_SERVER) {
+		rlk_url_set_voter(url, 0);
 	} else {
-		snprintf(url->address, sizeof url->address,
-			 strchr(url->host, ':') == NULL ? "%s:%u" : "[%s]:%u", url->host,
-			 url->port);
+		rlk_address_show(url->address, url->host, url->port);
 	}
 	return NULL;
 }
 
+bool rlk_url_same_group(const struct rlk_url *a, const struct rlk_url *b)
+{
+	const char *at = a->hosts;
+	struct rlk_address each;
+
+	if (a->group != b->group || strcmp(a->name, b->name) != 0) {
+		return false;
+	}
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		if (lists_host(b, each.host, each.port)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b)
 {
+	if (a->group != RLK_URL_SERVER || b->group != RLK_URL_SERVER) {
+		return a->voter == b->voter && rlk_url_same_group(a, b);
+	}
 	if ((a->kind == RLK_URL_UNIX) != (b->kind == RLK_URL_UNIX)) {
 		return false;
 	}
@@ -442,14 +604,21 @@ static bool is_loopback_v4(const char *host)
 }
 
 /* Other names are not looked up for this: what they stand for can change. */
+bool rlk_host_is_local(const char *host)
+{
+	return strcasecmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 ||
+	       is_loopback_v4(host);
+}
+
 bool rlk_url_is_local(const struct rlk_url *url)
 {
-	return url->kind == RLK_URL_UNIX || strcasecmp(url->host, "localhost") == 0 ||
-	       strcmp(url->host, "::1") == 0 || is_loopback_v4(url->host);
+	return url->kind == RLK_URL_UNIX || rlk_host_is_local(url->host);
 }
 
 void rlk_url_wipe(struct rlk_url *url)
 {
+	rlk_wipe(url->sentinel_user, sizeof url->sentinel_user);
+	rlk_wipe(url->sentinel_password, sizeof url->sentinel_password);
 	rlk_wipe(url->user, sizeof url->user);
 	rlk_wipe(url->password, sizeof url->password);
 }

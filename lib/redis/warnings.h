@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RLK_WARNING_KINDS (REDLOCK_WARNING_MAX_HOLD + 1)
+#define RLK_WARNING_KINDS (REDLOCK_WARNING_WITNESSES + 1)
 /* The highest limit that any kind has. */
 #define RLK_WARNINGS_MAX 64
 

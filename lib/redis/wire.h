@@ -40,6 +40,7 @@ struct rlk_wire_node {
 	unsigned loaded;  /* Scripts that its connection has seen: bit = id. */
 	bool text_only;	  /* It has no right to EVALSHA. */
 	bool native;	  /* It has no right to scripts, and does without. */
+	bool tagged;	  /* Its keys have a hash tag of their own. */
 	/* For commands that are checked: what the node was when it logged in. */
 	const char *incarnation, *incarnation_key;
 };

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 
 #include "../redis/connect.h"
+#include "../redis/groups.h"
 #include "../redis/link.h"
 
 void rlk_process_note(struct rlk_process *process)
@@ -50,10 +51,19 @@ static void close_copy(redisAsyncContext *ac)
 	}
 }
 
+static void close_witness(struct rlk_witness_link *link)
+{
+	close_copy(link->ac);
+	if (link->core.in_use) {
+		rlk_witness_hang_up(&link->group->core, &link->core);
+	}
+}
+
 void rlk_links_forked(struct rlk_links *all)
 {
 	unsigned i;
 
+	rlk_groups_visit(all, close_witness);
 	for (i = 0; i < all->cluster->node_count; i++) {
 		struct rlk_link *link = &all->links[i];
 

@@ -104,6 +104,23 @@ static const char *const steps[] = {
 		"a majority alone cannot show that no locks were lost" SHORTEN,
 	[REDLOCK_NODE_ERROR_SHORT_TTL] =
 		"use a longer TTL, which gives the servers more time to answer",
+	[REDLOCK_NODE_ERROR_UNCONFIRMED] =
+		"find the missing Sentinels or Cluster servers with 'redlock status', and make "
+		"them reachable or remove those that are gone; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_GROUP_SIZE] =
+		"keep the locks on a smaller group, or on independent masters",
+	[REDLOCK_NODE_ERROR_NOT_WITNESS] =
+		"correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, "
+		"redis+cluster://HOST servers of a Cluster, and redis://HOST any other server",
+	[REDLOCK_NODE_ERROR_SENTINEL_AUTH] =
+		"put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, "
+		"and &sentinel_username=USER for an ACL user",
+	[REDLOCK_NODE_ERROR_SLOT] = "wait for the failover or the migration to finish, or run "
+				    "'redis-cli --cluster check'",
+	[REDLOCK_NODE_ERROR_GUARD_TERM] =
+		"wait for the startup delay. This happens when a group is first used and after "
+		"each failover or restart, because a former master may have granted locks. To "
+		"shorten it, set a short max-ttl, such as 10 s, in all clients" ADMIT,
 };
 
 const char *rlk_next_step(enum redlock_node_error code)

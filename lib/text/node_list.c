@@ -62,7 +62,7 @@ static bool may_be_password(const char *url, const char *host, size_t length)
 
 bool rlk_hide_password(char *shown, size_t size, const char *url)
 {
-	size_t scheme = strspn(url, LETTERS);
+	size_t scheme = strspn(url, LETTERS "+");
 	scheme = strncmp(url + scheme, "://", 3) == 0 ? scheme + 3 : 0;
 	const char *at = strrchr(url + scheme, '@');
 	const char *host = at != NULL ? at + 1 : url + scheme;
@@ -127,7 +127,7 @@ static bool has_two_hosts(const char *url)
 	const char *host = strrchr(place, '@');
 	host = host != NULL ? host + 1 : place;
 	host += strcspn(host, ",|/");
-	return *host == ',' || *host == '|';
+	return (*host == ',' && memchr(url, '+', (size_t)(place - url)) == NULL) || *host == '|';
 }
 
 bool rlk_node_list_is_bar(const char *url)

@@ -1,0 +1,32 @@
+/* testimony.h - parses the replies of witnesses. It performs no I/O. */
+#ifndef RLK_REDIS_TESTIMONY_H
+#define RLK_REDIS_TESTIMONY_H
+
+#include <hiredis/hiredis.h>
+
+#include "../core/witnesses.h"
+
+/* The other witnesses that a reply names. Those beyond the limit are only counted in the total. */
+struct rlk_members {
+	unsigned count;
+	struct rlk_member at[RLK_GROUP_MAX];
+};
+
+/* How to read CLUSTER NODES. */
+struct rlk_cluster_view {
+	unsigned slots[RLK_VOTERS_MAX];
+	bool by_name; /* Prefer an announced host name, which a certificate is likely to list. */
+	const char *host; /* Of the witness, which does not know its address while it is alone. */
+};
+
+/* Each function adds one reply to @said, which starts out zeroed. It returns false if no server
+ * would reply like that. */
+bool rlk_read_sentinel_id(struct rlk_testimony *said, const redisReply *reply);
+bool rlk_read_sentinel_master(struct rlk_testimony *said, const redisReply *reply);
+bool rlk_read_sentinel_address(struct rlk_testimony *said, const redisReply *reply);
+bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
+			const redisReply *reply);
+bool rlk_read_cluster_nodes(struct rlk_testimony *said, struct rlk_members *others,
+			    const struct rlk_cluster_view *view, const redisReply *reply);
+
+#endif
