@@ -110,6 +110,17 @@ static bool has_outlasted_a_guard(const struct rlk_lock *lock)
 	return ended != 0 && (lock->acquiring.deadline_us == 0 || lock->acquiring.probe_first);
 }
 
+/* The logins of a new client may show that its two lists name one server in different ways. Only a
+ * round that begins after that can count the server's vote in both. */
+static bool has_met_a_duplicate(const struct rlk_lock *lock)
+{
+	const struct rlk_cluster *cluster = lock->cluster;
+	uint32_t replaced = rlk_lists_nodes(&cluster->given) & ~rlk_lists_nodes(&cluster->lists);
+
+	return lock->acquiring.deadline_us == 0 && !lock->acquiring.retries &&
+	       (replaced & lock->round.fault) != 0;
+}
+
 /* A client that is one vote short of a quorum has more votes than any other client, or as many as
  * one other. It tries again at once, while clients with fewer votes pause. It does so only once
  * between two pauses, since the keys that refuse it may be those of dead clients. */
@@ -206,7 +217,8 @@ static struct rlk_step lose(const struct rlk_lock *lock, int status)
  * the report has them all. */
 static struct rlk_step fail(struct rlk_lock *lock, int status)
 {
-	if (status == REDLOCK_ENOQUORUM && (was_cut_off(lock) || has_outlasted_a_guard(lock))) {
+	if (status == REDLOCK_ENOQUORUM &&
+	    (was_cut_off(lock) || has_outlasted_a_guard(lock) || has_met_a_duplicate(lock))) {
 		return rlk_step(RLK_TRY_AGAIN, status); /* Nothing is to be reported yet. */
 	}
 	if (status == REDLOCK_ENOQUORUM && rlk_votes_wait_for_rest(lock)) {

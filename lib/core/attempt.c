@@ -509,6 +509,10 @@ void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us)
 	node->sweep_us = RLK_NEVER;
 	for (debt = node->debts; debt != NULL; debt = next) {
 		next = debt->next;
+		/* A duplicate stays connected without being asked, so nothing else would end it. */
+		if (node->is_duplicate && debt->dies_us == RLK_NEVER) {
+			debt->dies_us = dies_us(node, debt, now_us);
+		}
 		if (debt->dies_us <= now_us) {
 			if (!debt->release_sent) {
 				settle(node, debt);

@@ -20,6 +20,7 @@
 
 #include "guard.h"
 #include "lock.h"
+#include "stand_in.h"
 #include "validity.h"
 
 /* How often to check whether a pending change can take effect. */
@@ -150,10 +151,29 @@ static bool has_lease_beyond(const struct rlk_cluster *cluster, const struct rlk
 	return false;
 }
 
+/* The nodes that would get the guard of a group in @given: see stand_in.c. */
+static uint32_t find_guarded_stand_ins(const struct rlk_cluster *cluster,
+				       const struct rlk_lists *given)
+{
+	uint32_t nodes = 0;
+	unsigned i;
+
+	for (i = 0; i < cluster->node_count; i++) {
+		const struct rlk_node *node = &cluster->nodes[i];
+
+		if ((rlk_lists_nodes(given) >> i & 1) != 0 && node->term.group != NULL &&
+		    node->is_duplicate && rlk_node_guarded(node, rlk_now(cluster))) {
+			nodes |= UINT32_C(1) << node->same_as;
+		}
+	}
+	return nodes;
+}
+
 /* node->refusal does not count here. Only an acquire clears it, so it could hold up the change
  * forever in a client that is idle or only renews. Early votes are not enough, since the next
  * failure of a node would then stop all locks. */
-static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
+static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *lists,
+		     uint32_t without)
 {
 	uint64_t now_us = rlk_now(cluster);
 	uint32_t ready = 0;
@@ -166,7 +186,7 @@ static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *
 
 		ready |= (uint32_t)votes << i;
 	}
-	return rlk_lists_agree(lists, ready);
+	return rlk_lists_agree(lists, ready & ~without);
 }
 
 enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
@@ -174,7 +194,7 @@ enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
 {
 	struct rlk_lists next = rlk_guard_lists(cluster, &change->lists);
 
-	if (!can_vote(cluster, &next)) {
+	if (!can_vote(cluster, &next, find_guarded_stand_ins(cluster, &change->lists))) {
 		return RLK_TOO_FEW_VOTERS;
 	}
 	return has_lease_beyond(cluster, &next) ? RLK_OLD_LEASE : RLK_NO_OBSTACLE;
@@ -198,6 +218,7 @@ static void take_effect(struct rlk_cluster *cluster, const struct rlk_lists *lis
 
 	cluster->given = *lists;
 	cluster->lists = rlk_guard_lists(cluster, lists);
+	rlk_stand_ins_update(cluster, now_us);
 	keep_only(cluster, rlk_lists_nodes(lists), now_us);
 	ask_again(cluster, now_us);
 }

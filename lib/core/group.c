@@ -95,6 +95,10 @@ static bool is_due(const struct rlk_group *group, const struct rlk_witness *witn
 	unsigned doublings = witness->failures < DOUBLINGS_MAX ? witness->failures : DOUBLINGS_MAX;
 	uint64_t pause_us = doublings > 0 ? (uint64_t)HURRY_US << doublings : 1;
 
+	/* The first failure may only mean that an idle connection was closed. */
+	if (witness->failures == 1 && witness->said.total != 0) {
+		return true;
+	}
 	return witness->asked_us == RLK_NEVER || witness->asked_us + pause_us <= group->polled_us;
 }
 
@@ -257,6 +261,17 @@ static void confirm(struct rlk_node *node, const struct rlk_tally *tally)
 	}
 }
 
+/* The requests that have waited get the node timeout from now on. */
+static void stop_waiting(struct rlk_node *node, uint64_t now_us)
+{
+	if (node->term.confirm_by_us != 0) {
+		node->term.confirm_by_us = 0;
+		node->term.patient_until_us =
+			rlk_later(now_us, rlk_us(node->cluster->config.node_timeout_ms));
+		rlk_node_rearm(node);
+	}
+}
+
 /* The master is trusted: continue with whatever has waited for that. */
 static void resume(struct rlk_node *node, uint64_t now_us)
 {
@@ -264,11 +279,7 @@ static void resume(struct rlk_node *node, uint64_t now_us)
 	struct rlk_term *term = &node->term;
 	struct rlk_deferred *copy = term->deferred, *next;
 
-	if (term->confirm_by_us != 0) {
-		term->confirm_by_us = 0;
-		term->patient_until_us = rlk_later(now_us, rlk_us(cluster->config.node_timeout_ms));
-		rlk_node_rearm(node);
-	}
+	stop_waiting(node, now_us);
 	for (term->deferred = NULL; copy != NULL; copy = next) {
 		next = copy->next;
 		rlk_node_answer(node, copy->request, &copy->answer, now_us);
@@ -280,7 +291,7 @@ static void resume(struct rlk_node *node, uint64_t now_us)
 	}
 }
 
-static bool needs_trust(const struct rlk_node *node)
+static bool wants_master(const struct rlk_node *node)
 {
 	return node->state == RLK_UP || node->term.seeking;
 }
@@ -289,22 +300,29 @@ static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
 {
 	static const struct rlk_node_error no_memory = {REDLOCK_NODE_ERROR_OTHER, "out of memory"};
 	struct rlk_term *term = &node->term;
-	struct rlk_tally tally = rlk_witnesses_tally(&term->group->witnesses, term->voter, now_us);
+	struct rlk_group *group = term->group;
+	struct rlk_tally tally = rlk_witnesses_tally(&group->witnesses, term->voter, now_us);
 
 	if (term->overflowed) {
 		disconnect(node);
 		rlk_node_down(node, &no_memory);
 	}
-	if (tally.trusted_until_us != 0) {
+	if (node->is_duplicate) { /* Its requests go to another node: see stand_in.c. */
+		group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
+	}
+	if (tally.trusted_until_us != 0 &&
+	    !rlk_master_has_moved_on(&group->witnesses, tally.master, term->voter, now_us)) {
 		confirm(node, &tally);
+	} else if (rlk_master_has_moved_on(&group->witnesses, &group->masters[term->voter],
+					   term->voter, now_us)) {
+		term->trusted_until_us = 0;
 	}
 	if (now_us < term->trusted_until_us) {
 		resume(node, now_us);
-	} else if (!needs_trust(node)) {
-		term->confirm_by_us = 0;
-	} else if (term->confirm_by_us == 0 && (polls || term->seeking || node->first != NULL)) {
-		term->confirm_by_us = connect_deadline_us(term->group, now_us);
-		term->patient_until_us = term->confirm_by_us + 1;
+	} else if (!wants_master(node)) {
+		stop_waiting(node, now_us);
+	} else if (polls || term->seeking || node->first != NULL) {
+		rlk_term_await(node, now_us);
 	}
 }
 
@@ -335,7 +353,6 @@ static void postpone_deadlines(struct rlk_group *group, uint64_t by_us)
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
 		if (group->voters[i] != NULL && group->voters[i]->term.confirm_by_us != 0) {
 			group->voters[i]->term.confirm_by_us += by_us;
-			group->voters[i]->term.patient_until_us += by_us;
 		}
 	}
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "group.h"
+#include "validity.h"
 
 void rlk_term_wake(struct rlk_group *group)
 {
@@ -28,6 +29,17 @@ void rlk_term_use(struct rlk_node *node, uint64_t now_us)
 		rlk_term_wake(group);
 	}
 	group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
+}
+
+void rlk_term_await(struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_term *term = &node->term;
+
+	if (term->confirm_by_us == 0) {
+		term->confirm_by_us =
+			rlk_later(now_us, rlk_us(node->cluster->config.connect_timeout_ms));
+		term->patient_until_us = RLK_NEVER;
+	}
 }
 
 static void defer(struct rlk_node *node, struct rlk_request *request,
@@ -55,22 +67,42 @@ static void defer(struct rlk_node *node, struct rlk_request *request,
 	term->last_deferred = copy;
 }
 
-bool rlk_term_defers(struct rlk_node *node, struct rlk_request *request,
-		     const struct rlk_answer *answer, uint64_t came_us)
+/* The group does not manage the connection of a stand-in, so its answers cannot wait. */
+static const struct rlk_answer *screen_stand_in(const struct rlk_node *voter,
+						const struct rlk_answer *answer, uint64_t came_us)
+{
+	static const char text[] = "its group has not confirmed this master lately";
+	static const struct rlk_answer unconfirmed = {
+		.kind = RLK_ERROR,
+		.remaining_ms = -1,
+		.code = REDLOCK_NODE_ERROR_OTHER,
+		.text = text,
+		.text_len = sizeof text - 1,
+	};
+
+	return came_us < voter->term.trusted_until_us ? answer : &unconfirmed;
+}
+
+const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_request *request,
+					 const struct rlk_answer *answer, uint64_t came_us)
 {
 	struct rlk_term *term = &node->term;
 
+	if (term->group == NULL) {
+		return screen_stand_in(node->stand_in.principal, answer, came_us);
+	}
 	if (answer->kind == RLK_ERROR && !term->group->doubts) {
 		term->group->doubts = true; /* The slot may be moving. */
 		rlk_term_wake(term->group);
 	}
 	/* The time of the answer counts, because a command may run long after it was sent. */
 	if (came_us < term->trusted_until_us && term->deferred == NULL && !term->overflowed) {
-		return false;
+		return answer;
 	}
 	defer(node, request, answer);
+	rlk_term_await(node, came_us); /* The node's alarm may ring before the group's. */
 	rlk_term_wake(term->group);
-	return true;
+	return NULL;
 }
 
 void rlk_term_lost(struct rlk_node *node)

@@ -19,7 +19,7 @@ struct rlk_deferred {
 	char text[];
 };
 
-/* All zero if the node is a single server. */
+/* For a single server, group is NULL. */
 struct rlk_term {
 	struct rlk_group *group;
 	uint8_t voter;		   /* Which of the group's masters this is. */
@@ -28,6 +28,7 @@ struct rlk_term {
 	bool overflowed;	   /* There was no memory to defer an answer. */
 	uint64_t trusted_until_us; /* Answers that are read later need another confirmation. */
 	uint64_t alone_from_us;	   /* Until then, other clients may trust a former master. */
+	uint64_t fence_floor;	   /* No former master has granted a greater fencing token. */
 	uint64_t confirm_by_us;	   /* The end of the wait for a confirmation, or 0. */
 	uint64_t patient_until_us; /* Because of such a wait, no request times out before this. */
 	struct rlk_deferred *deferred, *last_deferred;
@@ -37,9 +38,11 @@ struct rlk_term {
 void rlk_term_wake(struct rlk_group *group);
 /* The node is about to be sent a request. */
 void rlk_term_use(struct rlk_node *node, uint64_t now_us);
-/* The node has answered. Returns true if the answer must not be read yet, and has been kept. */
-bool rlk_term_defers(struct rlk_node *node, struct rlk_request *request,
-		     const struct rlk_answer *answer, uint64_t came_us);
+/* Begins the wait for a confirmation, unless it has begun. */
+void rlk_term_await(struct rlk_node *node, uint64_t now_us);
+/* A node that needs trust has answered. Returns the answer to act on, or NULL if it is deferred. */
+const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_request *request,
+					 const struct rlk_answer *answer, uint64_t came_us);
 /* The connection is gone, and with it the deferred answers. */
 void rlk_term_lost(struct rlk_node *node);
 /* The node has stopped for good, and leaves its group. */

@@ -145,6 +145,9 @@ void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 	}
 	if (lock->cluster->moved_us >= lock->round.start_us) {
 		withdraw_moved(lock);
+		if (lock->cluster->nodes[node].stand_in.until_us >= lock->round.start_us) {
+			ballot = RLK_VOTE_FAULT;
+		}
 	}
 	if (lock->round.early != 0) {
 		promote_early(lock);

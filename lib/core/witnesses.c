@@ -228,6 +228,25 @@ struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned v
 	return best;
 }
 
+/* A Cluster keeps a server's connections while it is a replica. If it is promoted again, they lead
+ * to other data, however many witnesses have yet to hear of either failover. */
+bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_master *master,
+			     unsigned voter, uint64_t now_us)
+{
+	unsigned i;
+
+	for (i = 0; i < all->count; i++) {
+		const struct rlk_testimony *said = &all->at[i]->said;
+
+		if (said->masters[voter].epoch > master->epoch &&
+		    vouches(all->at[i], voter, now_us) &&
+		    strcmp(said->id, master->server.id) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* ---- Removed witnesses ----------------------------------------------------------------------- */
 
 /* Have all other witnesses that answer stopped naming this one? */

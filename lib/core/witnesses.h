@@ -92,6 +92,9 @@ bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
 			unsigned count);
 struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned voter,
 				     uint64_t now_us);
+/* Does @master itself report a later epoch for this voter? Only a Cluster's master is a witness. */
+bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_master *master,
+			     unsigned voter, uint64_t now_us);
 /* Lowers the total if an administrator has removed witnesses, and forgets what those have said.
  * Returns an entry that is no longer needed, for rlk_witnesses_remove(), or NULL. */
 struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now_us);
