@@ -36,6 +36,9 @@ subdir('fuzz')
 if have_bindings
   subdir('conformance')
 endif
+if have_cli and have_server and pytest.found()
+  subdir('groups')
+endif
 if have_examples
   subdir('examples')
 endif
@@ -53,7 +56,7 @@ valgrind_env.set('SIM_SCHEDULES', '200')
 # they say nothing. A busy machine needs no more. The excluded suites need other languages or minutes of
 # an idle machine, so they run only when --suite names them.
 add_test_setup('default', is_default: true, timeout_multiplier: 10, env: test_env,
-  exclude_suites: ['bench', 'examples', 'interop', 'released', 'soak'])
+  exclude_suites: ['bench', 'examples', 'groups', 'interop', 'released', 'soak'])
 
 # meson test --setup valgrind --suite unit --suite sim
 valgrind = find_program('valgrind', required: false)
@@ -64,5 +67,5 @@ if valgrind.found()
     env: valgrind_env,
     timeout_multiplier: 30,
     exclude_suites: ['tree', 'docs', 'install', 'cli', 'soak', 'cluster', 'bench', 'examples',
-      'conformance'])
+      'conformance', 'groups'])
 endif

@@ -32,6 +32,7 @@ examples     the demo and the example programs
 compose      the README in a renamed checkout, with Compose, ./dev and the installed library
 bench        that the benchmarks run, including on servers with passwords
 servers      other server versions
+groups       Sentinel and Cluster, on the installed server and on the newest Redis and Valkey
 mutants      mutants of the safety rules, each of which a test must detect
 cleartext    mutants that send clear text to a rediss:// node
 coverage     test coverage of the core
@@ -288,6 +289,17 @@ check_servers()
 {
 	test_build live
 	servers_test "$(servers_names | xargs)" live
+}
+
+# One server at a time, because these tests have leases to keep.
+check_groups()
+{
+	local product
+	step "the tests of Sentinel and Cluster are built" test_build groups || return 0
+	meson_tests build testlog --suite groups
+	for product in redis valkey; do
+		servers_test "$(servers_names | grep "^$product-" | tail -n 1)" groups
+	done
 }
 
 check_redis6()

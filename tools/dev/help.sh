@@ -67,6 +67,7 @@ DETAILS
 ./dev test SUITE...                     run only these suites
 ./dev test cluster                      run the quorum tests on the compose cluster, and print each
                                         check as it passes
+./dev test groups                       run the slow tests of Sentinel and Cluster
 ./dev test released                     run the previous release's command and samples beside the
                                         current code
 ./dev test --no-cluster [SUITE...]      skip the tests that need containers

@@ -118,7 +118,8 @@ nodejs_prepare()
 test_build()
 {
 	install_missing || return 1
-	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@" || wants released "$@"; }; then
+	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@" || wants released "$@" ||
+		wants groups "$@"; }; then
 		nodejs_prepare || return 1
 	fi
 	configure_build && ninja_for build "$@"
@@ -191,8 +192,8 @@ test_verb()
 		-*) test_usage ;;
 		all) suites+=("${test_suites[@]}" "${rest_suites[@]}") ;;
 		*)
-			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" "${!suite_aliases[@]}" servers released ||
-				die "there is no suite '$1': ${test_suites[*]} released ${rest_suites[*]}, or all"
+			wants "$1" "${test_suites[@]}" "${rest_suites[@]}" "${!suite_aliases[@]}" servers released groups ||
+				die "there is no suite '$1': ${test_suites[*]} released groups ${rest_suites[*]}, or all"
 			read -ra named <<<"${suite_aliases[$1]:-$1}"
 			suites+=("${named[@]}")
 			;;

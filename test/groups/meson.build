@@ -1,0 +1,14 @@
+# Slow tests on real Sentinel groups and Clusters. Each test_*.py is one test: after adding a file,
+# run `meson setup --reconfigure build`.
+group_files = run_command('find', meson.current_source_dir(), '-name', 'test_*.py',
+  '-printf', '%f\n', check: true).stdout().split()
+
+foreach file : group_files
+  test('groups ' + file.substring(5, -3), pytest,
+    args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files(file)],
+    env: {'REDLOCK_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
+      'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '', 'COLUMNS': '200'},
+    depends: [redlock_tool, redlock_lib],
+    suite: 'groups',
+    timeout: 120)
+endforeach
