@@ -57,7 +57,8 @@ static void settle(struct rlk_node *node, struct rlk_claim *debt)
 	RLK_LIST_REMOVE(debt);
 	node->debt_count--;
 	if (debt->stray) {
-		rlk_attempt_of(node, debt)->name->strays |= UINT32_C(1) << node->index;
+		rlk_attempt_of(node, debt)->name->strays |=
+			UINT32_C(1) << node->index | node->overlap.twins;
 	}
 	debt->owed = false;
 	debt->stray = false;
@@ -509,16 +510,28 @@ void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us)
 	node->sweep_us = RLK_NEVER;
 	for (debt = node->debts; debt != NULL; debt = next) {
 		next = debt->next;
-		/* A duplicate stays connected without being asked, so nothing else would end it. */
-		if (node->is_duplicate && debt->dies_us == RLK_NEVER) {
-			debt->dies_us = dies_us(node, debt, now_us);
-		}
 		if (debt->dies_us <= now_us) {
 			if (!debt->release_sent) {
 				settle(node, debt);
 			}
 		} else {
 			ask_release(node, debt, 0, now_us);
+		}
+	}
+}
+
+void rlk_debts_forget_reusable(struct rlk_node *node)
+{
+	struct rlk_claim *debt, *next;
+
+	for (debt = node->debts; debt != NULL; debt = next) {
+		const struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
+
+		next = debt->next;
+		if (attempt->own_token && attempt->owner == NULL) {
+			rlk_node_withdraw_release(node, &attempt->asker);
+			debt->release_sent = false;
+			settle(node, debt);
 		}
 	}
 }
@@ -556,5 +569,14 @@ bool rlk_attempt_owed(const struct rlk_node *node, const struct rlk_name *name, 
 bool rlk_attempt_owed_part(const struct rlk_node *node, const struct rlk_name *name,
 			   const char *token, size_t token_len)
 {
+	uint32_t twins = node->overlap.twins;
+	unsigned i;
+
+	for (i = 0; twins != 0; i++, twins >>= 1) {
+		if ((twins & 1) != 0 &&
+		    owes(&node->cluster->nodes[i], name, token, token_len, true)) {
+			return true;
+		}
+	}
 	return owes(node, name, token, token_len, true);
 }

@@ -107,7 +107,8 @@ void rlk_attempt_abandon(struct rlk_attempt *attempt);
 /* Is a release of this name under this token still pending on the node? */
 bool rlk_attempt_owed(const struct rlk_node *node, const struct rlk_name *name, const char *token,
 		      size_t token_len);
-/* The same for any resource of @name, and for any token if @token is NULL. */
+/* The same for any resource of @name, and for any token if @token is NULL. The node's twins
+ * count too, because their releases reach the same keys. */
 bool rlk_attempt_owed_part(const struct rlk_node *node, const struct rlk_name *name,
 			   const char *token, size_t token_len);
 
@@ -122,6 +123,8 @@ void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us);
  * It does not wait for a stray debt that was answered, which is repeated until its key expires,
  * nor for a node that cannot have the key. */
 unsigned rlk_debts_unanswered(const struct rlk_node *node);
+/* Drop those whose token the program may have used again since. The node must not be up. */
+void rlk_debts_forget_reusable(struct rlk_node *node);
 /* Drop them all. */
 void rlk_debts_forget(struct rlk_node *node);
 

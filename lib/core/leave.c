@@ -3,6 +3,7 @@
 
 #include "guard.h"
 #include "lock.h"
+#include "overlap.h"
 
 /* A server that has been given a new address goes on voting under the old one until that leaves.
  * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
@@ -64,6 +65,7 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	rlk_debts_forget(node);
 	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';
+	rlk_overlap_forget(node);
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
 		forget(lock, node->index, heir);
 	}

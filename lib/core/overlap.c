@@ -19,18 +19,46 @@ static uint64_t digest(const char *text, unsigned number)
 		       : rlk_hash((uint64_t)number << 8, text, strlen(text));
 }
 
-void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment)
-{
-	node->overlap.process = digest(enrolment->run_id, 1);
-	node->overlap.address = digest(enrolment->ip, enrolment->port);
-}
-
 static bool share_a_list(const struct rlk_node *a, const struct rlk_node *b)
 {
 	const uint32_t *lists = a->cluster->given.nodes;
 	uint32_t both = UINT32_C(1) << a->index | UINT32_C(1) << b->index;
 
 	return (lists[0] & both) == both || (lists[1] & both) == both;
+}
+
+/* Two lists may name one server in different ways. Such *twins* take turns to vote as their
+ * connections break, so a release that is pending on one can delete a key of the other. */
+static void find_twins(struct rlk_node *node)
+{
+	unsigned i;
+
+	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
+		struct rlk_node *other = &node->cluster->nodes[i];
+
+		if (other != node && !other->left &&
+		    other->overlap.process == node->overlap.process &&
+		    other->term.voter == node->term.voter && !share_a_list(node, other)) {
+			node->overlap.twins |= UINT32_C(1) << i;
+			other->overlap.twins |= UINT32_C(1) << node->index;
+		}
+	}
+}
+
+void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment)
+{
+	node->overlap.process = digest(enrolment->run_id, 1);
+	node->overlap.address = digest(enrolment->ip, enrolment->port);
+	find_twins(node);
+}
+
+void rlk_overlap_forget(const struct rlk_node *node)
+{
+	unsigned i;
+
+	for (i = 0; i < node->cluster->node_count; i++) {
+		node->cluster->nodes[i].overlap.twins &= ~(UINT32_C(1) << node->index);
+	}
 }
 
 static bool has_answered(const struct rlk_group *group, const char *id)

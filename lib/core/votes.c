@@ -377,6 +377,15 @@ void rlk_votes_explain_outage(struct rlk_lock *lock)
 
 /* ---- Asking, and waiting for the answers ----------------------------------------------------- */
 
+/* A release through a spare node could overtake the one that counts, which would then find no key.
+ * It is needed only for what a dead connection may still set. */
+static bool is_released_by_twin(const struct rlk_lock *lock, unsigned node)
+{
+	return rlk_node_is_spare(&lock->cluster->nodes[node]) &&
+	       !lock->attempt->claims[node].stray &&
+	       (rlk_lists_nodes(&lock->round.lists) >> node & 1) == 0;
+}
+
 /* Release: ask wherever the key may be set, now or later, not only where it was granted.
  * RLK_SILENT: the node is asked, but the round does not wait for it. */
 static enum rlk_answer_kind ask_release(struct rlk_lock *lock, unsigned node)
@@ -388,7 +397,7 @@ static enum rlk_answer_kind ask_release(struct rlk_lock *lock, unsigned node)
 	bool owed = lock->config.token_len > 0 && at->state != RLK_UP &&
 		    rlk_attempt_owed(at, lock->name, lock->config.token, lock->config.token_len);
 
-	if (owed || (!may_be_set && !reachable) ||
+	if (owed || (!reachable && (!may_be_set || is_released_by_twin(lock, node))) ||
 	    rlk_attempt_release(lock->attempt, node, lock->round.serial, lock->round.start_us) !=
 		    RLK_YES) {
 		return RLK_UNREACHABLE;
