@@ -1,6 +1,7 @@
 /* chaos.c - random schedules of users and trouble, each from a seed, under the judge's eyes.
  *
  *   --calm        calm schedules, in which a majority is always healthy: see calm.h
+ *   --groups      schedules with Sentinel and Cluster: see chaos_groups.c
  *   --seeds N     how many (SIM_SCHEDULES)
  *   --seed FIRST  the first one's seed (SIM_SEED); without --seeds, it is the only one
  *   --jobs J      in so many processes; as a rule, one for each processor
@@ -18,6 +19,7 @@
 
 #define SEEDS 20000
 #define CALM_SEEDS 4000
+#define GROUP_SEEDS 2000
 
 const char *const chaos_troubles[] = {
 #define CHAOS_TEXT(name, text) text,
@@ -46,16 +48,18 @@ static uint64_t number_of(const char *name, uint64_t fallback)
 	return text == NULL ? fallback : strtoull(text, NULL, 10);
 }
 
+static uint64_t default_seeds(void)
+{
+	return chaos_plays_calm ? CALM_SEEDS : chaos_plays_groups ? GROUP_SEEDS : SEEDS;
+}
+
 static struct options read_options(int argc, char **argv)
 {
 	static const struct option known[] = {
-		{"seeds", required_argument, NULL, 'n'},
-		{"seed", required_argument, NULL, 's'},
-		{"jobs", required_argument, NULL, 'j'},
-		{"trace", no_argument, NULL, 't'},
-		{"as-it-is", no_argument, NULL, 'a'},
-		{"calm", no_argument, NULL, 'c'},
-		{0},
+		{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
+		{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
+		{"as-it-is", no_argument, NULL, 'a'},	 {"calm", no_argument, NULL, 'c'},
+		{"groups", no_argument, NULL, 'g'},	 {0},
 	};
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
 	struct options options = {
@@ -85,16 +89,19 @@ static struct options read_options(int argc, char **argv)
 		case 'c':
 			chaos_plays_calm = true;
 			break;
+		case 'g':
+			chaos_plays_groups = true;
+			break;
 		default:
 			fprintf(stderr,
 				"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] "
-				"[--as-it-is] [--calm]\n",
+				"[--as-it-is] [--calm | --groups]\n",
 				argv[0]);
 			exit(2);
 		}
 	}
 	if (options.seeds == 0) {
-		options.seeds = options.first == 0 ? (chaos_plays_calm ? CALM_SEEDS : SEEDS) : 1;
+		options.seeds = options.first == 0 ? default_seeds() : 1;
 	}
 	options.jobs = options.jobs < 1 ? 1 : options.jobs;
 	options.jobs = options.jobs > CHAOS_JOBS_MAX ? CHAOS_JOBS_MAX : options.jobs;
@@ -122,6 +129,24 @@ static void on_progress(const struct chaos_work *work)
 	fflush(stdout);
 }
 
+static void report_groups(const struct sim_tally *tally)
+{
+	printf("%" PRIu64 " failovers, %" PRIu64 " moved slots, %" PRIu64 " partitions; %" PRIu64
+	       " terms, %" PRIu64 " admissions; %" PRIu64 " votes of deposed masters\n",
+	       tally->failovers, tally->moved_slots, tally->partitions, tally->terms,
+	       tally->admitted, tally->deposed);
+	printf("%" PRIu64 " renewals carried over; %" PRIu64 " deferred answers, %" PRIu64
+	       " failed confirmations; %" PRIu64 " answers of stand-ins\n",
+	       tally->carried, tally->deferred, tally->unconfirmed, tally->stand_ins);
+}
+
+static bool reaches_groups(const struct sim_tally *tally)
+{
+	return tally->failovers > 0 && tally->moved_slots > 0 && tally->admitted > 0 &&
+	       tally->deposed > 0 && tally->carried > 0 && tally->deferred > 0 &&
+	       tally->stand_ins > 0;
+}
+
 static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 {
 	const struct sim_tally *tally = &sum->tally;
@@ -140,6 +165,9 @@ static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 	       " locks reported free; %" PRIu64 " drains; %" PRIu64 " early grants and extends\n",
 	       tally->jobs, tally->skips, tally->adoptions, tally->frees, tally->drains,
 	       tally->early);
+	if (chaos_plays_groups) {
+		report_groups(tally);
+	}
 	printf("faults:");
 	for (kind = 0; kind < CHAOS_TROUBLE_KINDS; kind++) {
 		printf("%s %" PRIu64 " %s", kind == 0 ? "" : ",", sum->struck[kind],
@@ -158,7 +186,10 @@ static void name_failure(FILE *to, const struct chaos_failure *failure)
 	fprintf(to, "VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
 		(double)failure->at_us / 1000, failure->text);
 	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace\n",
-		chaos_plays_calm ? " --calm" : "", failure->seed);
+		chaos_plays_calm     ? " --calm"
+		: chaos_plays_groups ? " --groups"
+				     : "",
+		failure->seed);
 }
 
 int main(int argc, char **argv)
@@ -193,6 +224,10 @@ int main(int argc, char **argv)
 	/* Schedules in which no client gets a lock show nothing. */
 	if (sum.schedules >= 100 && sum.tally.grants < 2 * sum.schedules) {
 		printf("too few grants\n");
+		return EXIT_FAILURE;
+	}
+	if (chaos_plays_groups && sum.schedules >= 1000 && !reaches_groups(&sum.tally)) {
+		printf("some events of groups have never happened\n");
 		return EXIT_FAILURE;
 	}
 	return EXIT_SUCCESS;

@@ -84,7 +84,8 @@ enum chaos_actors {
 	CHAOS_FOREIGNER = CHAOS_FATE + CHAOS_FATES,
 	CHAOS_LISTS,
 	CHAOS_JOBS,
-	CHAOS_RIVAL
+	CHAOS_RIVAL,
+	CHAOS_GROUPS
 };
 
 /* What a user does most. */
@@ -123,6 +124,7 @@ struct chaos {
 	bool serving;		 /* Each client releases every lock that it gets. */
 	bool patient;		 /* The TTL is long: what is left behind stays there. */
 	unsigned trouble;	 /* Bit set of enum chaos_trouble. */
+	bool groups;		 /* Some nodes are groups. */
 	bool closes;
 	bool fenced; /* Some locks are. */
 	bool shared; /* Some locks are readers. */
@@ -158,6 +160,7 @@ void chaos_next(unsigned actor, uint32_t ordinal, uint64_t at_us, sim_event_fn *
 void chaos_cast(void);
 /* @same_tokens: the tokens that locks have of their own are handed over to it. */
 void chaos_replace_client(unsigned client, bool same_tokens, struct sim_dice *dice);
+int64_t chaos_rate_ppm(struct sim_dice *dice);
 uint64_t chaos_wall_us(struct sim_dice *dice);
 void chaos_replace_lock(struct chaos_slot *slot);
 
@@ -203,6 +206,7 @@ void chaos_rival_start(unsigned node, struct sim_dice *dice);
 /* chaos_lists.c: clients change their lists of nodes. */
 /* Draw the lists. Returns how many nodes there are. */
 unsigned chaos_lists_draw(struct sim_dice *dice);
+void chaos_lists_set(uint32_t old, uint32_t new, struct sim_dice *dice);
 /* A new client, with the lists that are in its settings now. */
 struct sim_client *chaos_lists_client(unsigned index);
 void chaos_lists_start(void);
@@ -211,6 +215,13 @@ bool chaos_lists_can_do_without(uint32_t nodes);
 /* The nodes that are half of a list, while clients may have no list in common. The assumptions do
  * not allow them to be replaced without a trace: see LIST1 in docs/model/early.pml. */
 uint32_t chaos_lists_irreplaceable(void);
+
+/* chaos_groups.c: a new world with groups; and their servers, once the TTL is drawn. */
+void chaos_groups_new(uint64_t seed);
+void chaos_groups_draw_servers(void);
+/* chaos_failovers.c: from now on, until the end; and all well again. */
+void chaos_failovers_start(void);
+void chaos_failovers_end(void);
 
 /* chaos_jobs.c */
 void chaos_jobs_start(void);

@@ -193,21 +193,23 @@ static void harm_node(struct fault *fault)
 
 static void mend_node(unsigned node)
 {
-	if (!sim->servers[node].up) {
+	bool is_independent = sim->servers[node].group == NULL;
+
+	if (is_independent && !sim->servers[node].up) {
 		sim_start(node);
 	}
 	if (sim->servers[node].paused) {
 		sim_resume(node);
 	}
 	sim->servers[node].error_percent = 0;
-	if (sim->servers[node].replica) {
+	if (is_independent && sim->servers[node].replica) {
 		sim_promote(node, SIM_KEEPS_ALL);
 	}
 }
 
 static void mend_route(struct sim_client *client, unsigned node)
 {
-	if (client->route[node] != node) {
+	if (client->route[node] != node && !chaos->groups) {
 		client->route[node] = node;
 		sim_break(client, node);
 	}
@@ -288,6 +290,20 @@ static struct fault *draw_fault(struct sim_dice *dice)
 	return fault;
 }
 
+/* A group's master may hang or fail like any server. chaos_failovers.c does the rest. */
+static bool aim(struct fault *fault)
+{
+	const unsigned of_data = 1U << CHAOS_CRASH | 1U << CHAOS_SAVE | 1U << CHAOS_NODE_CLOCK |
+				 1U << CHAOS_BARRED | 1U << CHAOS_SYNC | 1U << CHAOS_WIPE;
+	const struct sim_place_use *place = &sim->places[fault->node];
+
+	if (place->group != NULL &&
+	    (fault->kind == CHAOS_NODE_PAUSE || fault->kind == CHAOS_ERRORS)) {
+		fault->node = sim_group_master(place->group, place->slot)->index;
+	}
+	return place->group == NULL || (of_data >> fault->kind & 1) == 0;
+}
+
 static void on_strike(void *data)
 {
 	struct fault *fault = data;
@@ -297,7 +313,7 @@ static void on_strike(void *data)
 						  : chaos->pace_us * 3 / 2;
 	uint64_t least_us = 0;
 
-	if (chaos->over || fault->client->killed || fault->client->closing) {
+	if (chaos->over || fault->client->killed || fault->client->closing || !aim(fault)) {
 		free(fault);
 		return;
 	}
@@ -360,8 +376,14 @@ void chaos_heal(void)
 	struct sim_conn *conn;
 
 	for (unsigned i = 0; i < sim->node_count; i++) {
+		const struct sim_place_use *place = &sim->places[i];
+
 		mend_node(i);
+		for (unsigned host = 0; place->group != NULL && host < SIM_HOSTS; host++) {
+			mend_node(sim_group_server(place->group, place->slot, host)->index);
+		}
 	}
+	chaos_failovers_end();
 	for (conn = sim->conns; conn != NULL; conn = conn->next) {
 		if (conn->dead && !conn->detached) { /* As TCP's keepalive would find out. */
 			sim_conn_break(conn);

@@ -27,6 +27,16 @@ static struct {
 	uint32_t acts;			  /* Ordinal. */
 } change;
 
+void chaos_lists_set(uint32_t old, uint32_t new, struct sim_dice *dice)
+{
+	memset(&change, 0, sizeof change);
+	change.lists[OLD] = sim_lists(old, 0);
+	change.lists[BOTH] = sim_lists(old, new);
+	change.lists[NEW] = sim_lists(new, 0);
+	change.clean_us = RLK_NEVER;
+	change.back_percent = dice_chance(dice, 30) ? 20 : 0;
+}
+
 unsigned chaos_lists_draw(struct sim_dice *dice)
 {
 	static const unsigned sizes[] = {3, 5, 3, 3, 1, 2, 4};
@@ -38,12 +48,7 @@ unsigned chaos_lists_draw(struct sim_dice *dice)
 	shared = old + new - shared > SIM_NODES_MAX ? old + new - SIM_NODES_MAX : shared;
 	first = (UINT32_C(1) << old) - 1;
 	second = ((UINT32_C(1) << new) - 1) << (old - shared);
-	memset(&change, 0, sizeof change);
-	change.lists[OLD] = sim_lists(first, 0);
-	change.lists[BOTH] = sim_lists(first, second);
-	change.lists[NEW] = sim_lists(second, 0);
-	change.clean_us = RLK_NEVER;
-	change.back_percent = dice_chance(dice, 30) ? 20 : 0;
+	chaos_lists_set(first, second, dice);
 	return old + new - shared;
 }
 

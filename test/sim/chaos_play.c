@@ -39,8 +39,12 @@ void chaos_play(uint64_t seed)
 	static const unsigned nodes[] = {3, 5, 3, 5, 1, 3, 4, 5, 2, 3};
 	struct sim_dice dice = dice_for(seed, CHAOS_LISTS);
 
-	chaos->moves = dice_chance(&dice, MOVES_PERCENT);
-	sim_new(chaos->moves ? chaos_lists_draw(&dice) : nodes[seed % 10], seed);
+	if (chaos->groups) {
+		chaos_groups_new(seed);
+	} else {
+		chaos->moves = dice_chance(&dice, MOVES_PERCENT);
+		sim_new(chaos->moves ? chaos_lists_draw(&dice) : nodes[seed % 10], seed);
+	}
 	chaos->dice = dice_for(seed, UINT64_MAX);
 	/* The judge's short cuts are judged, too. */
 	sim->thorough = seed / 10 % 64 == 0;
@@ -51,6 +55,9 @@ void chaos_play(uint64_t seed)
 	chaos_trouble_start();
 	if (chaos->moves) {
 		chaos_lists_start();
+	}
+	if (chaos->groups) {
+		chaos_failovers_start();
 	}
 	if (chaos->foreign) {
 		chaos_foreigner_start();

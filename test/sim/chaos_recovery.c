@@ -3,6 +3,13 @@
 #include "chaos.h"
 #include "job.h"
 
+static unsigned server_at(unsigned place)
+{
+	const struct sim_place_use *use = &sim->places[place];
+
+	return use->group != NULL ? sim_group_master(use->group, use->slot)->index : place;
+}
+
 /* How far the nodes' clocks are apart. One whose clock is behind refuses for as long as that a
  * fencing token which is just not too far ahead for another. */
 uint64_t chaos_spread_ms(void)
@@ -11,7 +18,7 @@ uint64_t chaos_spread_ms(void)
 	unsigned i;
 
 	for (i = 0; i < sim->node_count; i++) {
-		clock_us = sim_clock_read(&sim->servers[i].clock);
+		clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
 		least_us = clock_us < least_us ? clock_us : least_us;
 		most_us = clock_us > most_us ? clock_us : most_us;
 	}
@@ -193,7 +200,8 @@ static void check_alive(void)
 
 	for (i = 0; i < chaos->slot_count; i++) {
 		struct sim_lock *lock = chaos->slots[i].lock;
-		status = sim_acquired(lock, 10000 + 2 * chaos_spread_ms());
+		status =
+			sim_acquired(lock, (chaos->groups ? 30000 : 10000) + 2 * chaos_spread_ms());
 		sim_fail_if(status != 0, "client %u cannot have %s: %s", lock->client->index,
 			    lock->resource, redlock_strerror(status));
 		/* One that may only be held for a moment can be over by now. */
@@ -222,6 +230,54 @@ static void check_memory(const struct sim_client *client)
 		    "client %u has %ld blocks in use", client->index, client->blocks - spare);
 }
 
+static bool is_settled(const struct sim_client *client)
+{
+	bool settled = !client->moves && !client->closing;
+
+	if (client->killed || client->stopped) {
+		return true;
+	}
+	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+		const struct rlk_node *node = &client->nodes[i];
+
+		settled &= node->left ||
+			   (node->state == RLK_UP && node->debt_count + node->in_flight == 0 &&
+			    client->links[i].conn->server == server_at(client->route[i]) &&
+			    !rlk_node_guarded(node, sim_client_now(client)));
+	}
+	for (const struct sim_lock *lock = client->locks; lock != NULL; lock = lock->next_live) {
+		settled &= lock->core->state == RLK_IDLE;
+	}
+	return settled;
+}
+
+static bool all_are_settled(void)
+{
+	const struct sim_client *client = sim->clients;
+
+	while (client != NULL && is_settled(client)) {
+		client = client->next;
+	}
+	return client == NULL;
+}
+
+/* Clients poll their witnesses, so time is not free here: wait no longer than necessary. */
+static void recover_with_groups(void)
+{
+	uint64_t until_us;
+
+	chaos_serve("all is well");
+	chaos_let_go();
+	until_us = sim->now_us + 3 * bound_us();
+	do {
+		sim_fail_if(sim->now_us > until_us,
+			    "the clients do not settle, though all is well");
+		sim_run(1100000);
+	} while (!all_are_settled());
+	check_quiet();
+	check_alive();
+}
+
 void chaos_recover(void)
 {
 	struct sim_client *client;
@@ -230,6 +286,10 @@ void chaos_recover(void)
 	chaos->over = true;
 	chaos_close_drained();
 	chaos_heal();
+	if (chaos->groups) {
+		recover_with_groups();
+		return;
+	}
 	chaos_foreigner_end();
 	chaos_minority();
 	/* A node that has hung for about a TTL may have run a command of a dead connection after

@@ -131,8 +131,9 @@ void chaos_rival_draw(void)
 {
 	struct sim_dice dice = dice_for(sim->seed, CHAOS_RIVAL);
 
-	chaos->stages_rival = !chaos->durable && !chaos->may_change && !chaos->foreign &&
-			      sim->node_count >= 3 && dice_chance(&dice, STAGED_PERCENT);
+	chaos->stages_rival = !chaos->groups && !chaos->durable && !chaos->may_change &&
+			      !chaos->foreign && sim->node_count >= 3 &&
+			      dice_chance(&dice, STAGED_PERCENT);
 	if (chaos->stages_rival) {
 		sim->config.node_timeout_ms = sim->config.connect_timeout_ms = chaos->ttl_ms;
 		chaos->quiet_until_us = sim->now_us + dice_between(&dice, 0, 3 * chaos->pace_us);

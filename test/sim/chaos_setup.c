@@ -13,7 +13,7 @@ static bool is_odd(enum chaos_oddity oddity)
 
 /* Any rate that the drift allowance covers; often the worst. Where clocks are set, that has the
  * other half of the allowance. */
-static int64_t rate_ppm(struct sim_dice *dice)
+int64_t chaos_rate_ppm(struct sim_dice *dice)
 {
 	uint64_t drift_ppm = sim->config.drift_ppm;
 	/* The fastest is that much faster than the slowest, not than the world. */
@@ -30,10 +30,20 @@ static int64_t rate_ppm(struct sim_dice *dice)
 	}
 }
 
+/* With groups, leases are about as long as the 3 s of trust. The pauses grow with them. */
+static void slow_down(struct rlk_config *config)
+{
+	config->connect_timeout_ms *= 10;
+	config->retry_min_ms *= 20;
+	config->retry_max_ms = 300 + 7 * config->retry_max_ms;
+	config->reconnect_min_ms *= 20;
+	config->reconnect_max_ms = 500 + 10 * config->reconnect_max_ms;
+}
+
 static void draw_times(void)
 {
 	struct sim_dice *dice = &chaos->dice;
-	uint32_t pace_ms = PICK(dice, 50, 100, 200, 400);
+	uint32_t pace_ms = PICK(dice, 50, 100, 200, 400) * (chaos->groups ? 20 : 1);
 
 	chaos->pace_us = 1000 * (uint64_t)pace_ms;
 	chaos->ttl_ms = chaos->patient ? 60000 : pace_ms;
@@ -55,6 +65,9 @@ static void draw_times(void)
 		.durable = chaos->durable,
 		.may_change = chaos->may_change,
 	};
+	if (chaos->groups) {
+		slow_down(&sim->config);
+	}
 	sim->latency_us = PICK(dice, 50, 200, 1000);
 	sim->jitter_us = PICK(dice, 0, 200, 3000) * is_odd(CHAOS_JITTER);
 	sim->lazy_us = PICK(dice, 0, 0, 100, 1000) * is_odd(CHAOS_LAZY);
@@ -73,7 +86,7 @@ static void draw_nodes(void)
 
 	for (i = 0; i < sim->node_count; i++) {
 		struct sim_server *server = &sim->servers[i];
-		server->clock.ppm = rate_ppm(dice) * rates;
+		server->clock.ppm = chaos_rate_ppm(dice) * rates;
 		/* After a node forgot its fencing tokens, they begin delta ahead of its clock;
 		 * a node whose clock is behind refuses them for as long as that. */
 		server->clock.base_us += dice_between(dice, 0, 500000) * clocks;
@@ -86,7 +99,8 @@ static void draw_nodes(void)
 	/* One clock is more than a minute ahead: fencing tokens have a narrower window then. If
 	 * that node restarts, locks poll for as long, which takes too many events in short pauses.
 	 */
-	if (clocks && chaos->fenced && sim->config.retry_max_ms >= 100 && dice_chance(dice, 20)) {
+	if (clocks && !chaos->groups && chaos->fenced && sim->config.retry_max_ms >= 100 &&
+	    dice_chance(dice, 20)) {
 		sim->servers[0].clock.base_us += dice_between(dice, 60000000, 80000000);
 		/* Each attempt also leaves a release to repeat on a node that answers with errors.
 		 */
@@ -118,7 +132,7 @@ static void draw_client(unsigned index, struct sim_dice *dice)
 	struct sim_client *client = chaos->moves ? chaos_lists_client(index) : sim_client_new();
 	unsigned i;
 
-	client->clock.ppm = rate_ppm(dice) * chaos->client_rates;
+	client->clock.ppm = chaos_rate_ppm(dice) * chaos->client_rates;
 	client->clock.base_us += dice_between(dice, 0, 1000000000) * chaos->client_clocks;
 	if (chaos->client_clocks) {
 		client->wall.base_us = chaos_wall_us(dice);
@@ -250,6 +264,9 @@ static uint64_t length_us(void)
 	struct sim_dice *dice = &chaos->dice;
 	uint64_t pace_us = chaos->pace_us;
 
+	if (chaos->groups) {
+		return dice_between(dice, 4000000 + pace_us, 9000000 + 3 * pace_us);
+	}
 	return dice_chance(dice, 2) ? dice_between(dice, 8 * pace_us, 24 * pace_us)
 				    : dice_between(dice, pace_us / 2, 3 * pace_us);
 }
@@ -299,6 +316,15 @@ static void forbid_where_nodes_are_changed(void)
 	}
 }
 
+/* Groups have their own ways to replace and admit a server. Other libraries are unsafe on them, and
+ * a plain URL cannot call a server durable that has been a replica. */
+static void forbid_with_groups(void)
+{
+	chaos->trouble &= ~(1U << CHAOS_TWIN | 1U << CHAOS_REPLACE | 1U << CHAOS_ADMIT);
+	chaos->foreign = false;
+	chaos->durable &= sim->places[0].url != NULL;
+}
+
 /* Users without a right to scripts have plain locks only. */
 static void forbid_scripts(void)
 {
@@ -316,11 +342,11 @@ void chaos_cast(void)
 
 	/* With a TTL of a minute, nodes must not need to be waited for after a crash, and no client
 	 * may leave without releasing. */
-	chaos->patient = dice_chance(dice, 25);
+	chaos->patient = !chaos->groups && dice_chance(dice, 25);
 	chaos->durable = chaos->patient || dice_chance(dice, 25);
 	chaos->closes = !chaos->patient && dice_chance(dice, 30);
 	chaos->fenced = dice_chance(dice, 40);
-	chaos->may_change = !chaos->durable && dice_chance(dice, 20);
+	chaos->may_change = !chaos->groups && !chaos->durable && dice_chance(dice, 20);
 	chaos->shared = !chaos->may_change && dice_chance(dice, 40);
 	/* Few kinds of trouble at a time go deeper than all of them at once. */
 	chaos->trouble = (unsigned)(dice_roll(dice) & dice_roll(dice));
@@ -328,6 +354,9 @@ void chaos_cast(void)
 		chaos->trouble = (unsigned)dice_roll(dice);
 	}
 	forbid();
+	if (chaos->groups) {
+		forbid_with_groups();
+	}
 	if (chaos->moves) {
 		forbid_where_nodes_are_changed();
 	}
@@ -337,6 +366,7 @@ void chaos_cast(void)
 	draw_times();
 	chaos_rival_draw();
 	draw_nodes();
+	chaos_groups_draw_servers();
 	chaos->client_count = (unsigned)dice_between(dice, 2, dice_chance(dice, 60) ? 3 : 4);
 	for (i = 0; i < chaos->client_count; i++) {
 		draw_client(i, dice);
@@ -346,7 +376,7 @@ void chaos_cast(void)
 	draw_slots();
 	chaos->end_us = sim->now_us + length_us();
 	chaos_draw_histories();
-	if (!chaos->durable && !chaos->foreign && dice_chance(dice, 10)) {
+	if (!chaos->durable && !chaos->foreign && !chaos->groups && dice_chance(dice, 10)) {
 		chaos_new_nodes();
 	}
 	if (!chaos->fenced && !chaos->shared && !chaos->several && !chaos->may_change &&

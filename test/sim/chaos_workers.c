@@ -19,7 +19,7 @@
 #define STUCK_S 120
 #define BLOCK 32
 
-bool chaos_plays_calm;
+bool chaos_plays_calm, chaos_plays_groups;
 
 void *chaos_share(size_t size)
 {
@@ -142,6 +142,16 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->frees += more->frees;
 	tally->drains += more->drains;
 	tally->early += more->early;
+	tally->failovers += more->failovers;
+	tally->moved_slots += more->moved_slots;
+	tally->partitions += more->partitions;
+	tally->terms += more->terms;
+	tally->admitted += more->admitted;
+	tally->deposed += more->deposed;
+	tally->carried += more->carried;
+	tally->deferred += more->deferred;
+	tally->unconfirmed += more->unconfirmed;
+	tally->stand_ins += more->stand_ins;
 }
 
 void chaos_sum_add(struct chaos_sum *sum, const struct chaos_sum *more)
@@ -182,7 +192,7 @@ static void note(struct chaos_sum *sum)
 
 void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tape, bool trace)
 {
-	struct chaos schedule = {.tape = tape};
+	struct chaos schedule = {.tape = tape, .groups = chaos_plays_groups};
 
 	at_work = worker;
 	chaos = &schedule;

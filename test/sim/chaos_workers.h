@@ -46,6 +46,8 @@ struct chaos_work {
 
 /* Play calm schedules (calm.h) instead of the ordinary ones? */
 extern bool chaos_plays_calm;
+/* Or schedules with groups? */
+extern bool chaos_plays_groups;
 
 /* Memory that processes share. */
 void *chaos_share(size_t size);

@@ -137,6 +137,14 @@ void sim_conns_free(void)
 
 /* ---- Under way ------------------------------------------------------------------------------- */
 
+uint64_t sim_conn_cut_off_us(const struct sim_conn *conn)
+{
+	const struct sim_server *server = &sim->servers[conn->server];
+
+	return server->group == NULL ? 0
+				     : conn->client->cut_off_us[server->group->index][server->host];
+}
+
 /* Returns the message whose time has come, or NULL. */
 static struct sim_message *next(struct sim_conn *conn, struct sim_queue *queue)
 {
@@ -147,6 +155,7 @@ static struct sim_message *next(struct sim_conn *conn, struct sim_queue *queue)
 	if (queue->first == NULL) {
 		return NULL;
 	}
+	cut_us = cut_us > sim->now_us ? cut_us : sim_conn_cut_off_us(conn);
 	if (cut_us > sim->now_us) {
 		schedule(conn, queue, cut_us + dice_between(&queue->dice, 0, sim->jitter_us));
 		return NULL;
@@ -256,7 +265,7 @@ struct sim_conn *sim_conn_open(struct sim_client *client, unsigned node, bool ea
 	conn->to_client.dice = dice_for(~sim->seed, which);
 	conn->client = client;
 	conn->node = node;
-	conn->server = client->route[node];
+	sim_conn_route(conn);
 	conn->next = sim->conns;
 	if (conn->next != NULL) {
 		conn->next->prev = conn;

@@ -216,6 +216,17 @@ static const char *find_flaw(const struct sim_lock *lock, const struct sim_resou
 	return NULL;
 }
 
+static void tally_carried(const struct sim_lock *lock)
+{
+	for (unsigned i = 0; i < lock->client->cluster.node_count; i++) {
+		const struct rlk_node *node = &lock->client->nodes[i];
+
+		sim->tally.carried += node->term.group != NULL &&
+				      (lock->core->round.yes >> i & 1) != 0 &&
+				      rlk_node_guarded(node, sim_client_now(lock->client));
+	}
+}
+
 static void check_counted(const struct sim_lock *lock, const struct sim_resource *about)
 {
 	const struct rlk_round *round = &lock->core->round;
@@ -255,6 +266,7 @@ void sim_nodes_counted(const struct sim_lock *lock)
 	unsigned i;
 
 	check_fences(lock);
+	tally_carried(lock);
 	sim->tally.early += (lock->core->round.yes & lock->core->round.early) != 0;
 	if (sim->loose || !sim->config.guard || sim->config.durable) {
 		return;
@@ -286,7 +298,7 @@ static bool has_lasting_key(const struct sim_server *server, const struct sim_lo
 	return false;
 }
 
-bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock)
+static bool has_keys(const struct sim_server *server, const struct sim_lock *lock)
 {
 	uint64_t memory_us = 2000 * (uint64_t)sim->config.max_ttl_ms;
 	unsigned i;
@@ -300,6 +312,21 @@ bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock
 		}
 	}
 	return true;
+}
+
+bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock)
+{
+	const struct sim_place_use *place = &sim->places[server->index];
+
+	if (place->group == NULL) {
+		return has_keys(server, lock);
+	}
+	for (unsigned host = 0; host < SIM_HOSTS; host++) {
+		if (has_keys(sim_group_server(place->group, place->slot, host), lock)) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static bool is_attempts(const struct rlk_attempt *attempt, const char *token)
@@ -357,8 +384,9 @@ void sim_nodes_kept(const struct sim_server *server, const struct sim_place *pla
 	const struct sim_client *client = sim_client_of(place->caller);
 	unsigned i;
 
-	if (client == NULL || client->stopped || place->stray || sim->forgot ||
-	    server->lost_us != 0 || client->led_astray ||
+	/* In a group, the ticket may have been given back to another master. */
+	if (client == NULL || client->stopped || server->group != NULL || place->stray ||
+	    sim->forgot || server->lost_us != 0 || client->led_astray ||
 	    sim->now_us >= place->joined_us + rlk_us(place->ttl_ms)) {
 		return;
 	}

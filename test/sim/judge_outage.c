@@ -75,6 +75,11 @@ static bool was_well(const struct sim_lock *lock, unsigned node, uint64_t since_
 	const struct rlk_node *core = &client->nodes[node];
 	uint64_t by_client_us = sim_clock_at(&client->clock, since_us);
 
+	/* The witnesses may have been slow, or the server may have voted under another node. */
+	if (core->term.patient_until_us >= by_client_us || core->overlap.twins != 0 ||
+	    (sim->group_count > 0 && client->cluster.moved_us >= by_client_us)) {
+		return false;
+	}
 	return core->state == RLK_UP && core->up_since_us < by_client_us && !core->barred &&
 	       core->young_until_us < by_client_us && client->links[node].conn != NULL &&
 	       is_connected(client->links[node].conn) && client->links[node].failed_us < since_us &&
@@ -82,11 +87,14 @@ static bool was_well(const struct sim_lock *lock, unsigned node, uint64_t since_
 }
 
 /* An extend may join a renewal that is under way: its questions, and the repairs behind them, have
- * been waited for since then, each for a node timeout at most. */
+ * been waited for since then, each for a node timeout at most, and for a confirmation. */
 static uint64_t began_us(const struct sim_lock *lock, enum rlk_event news)
 {
 	uint64_t before_us = 3 * rlk_us(sim->config.node_timeout_ms);
 
+	if (sim->group_count > 0) {
+		before_us += 3 * rlk_us(sim->config.connect_timeout_ms);
+	}
 	return lock->asked_us[news] - (news == RLK_EXTENDED ? before_us : 0);
 }
 

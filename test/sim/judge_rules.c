@@ -228,7 +228,8 @@ static void check_age(const struct sim_client *client, unsigned node, enum rlk_o
 	const struct rlk_config *config = &client->cluster.config;
 	const struct sim_conn *conn = client->links[node].conn;
 	const struct sim_server *server = &sim->servers[conn->server];
-	bool may_be_early = !config->may_change && conn->intact_us < conn->born_us;
+	bool may_be_early =
+		!config->may_change && conn->epoch == 0 && conn->intact_us < conn->born_us;
 	uint64_t age_us =
 		sim_clock_read(&server->clock) - (may_be_early ? conn->intact_us : conn->born_us);
 

@@ -5,6 +5,7 @@ sim_sources = files(
   'permit.c', 'server.c', 'server_history.c', 'server_lifecycle.c', 'server_native.c',
   'server_queue.c', 'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c',
   'set_nodes.c', 'subscriber.c', 'user.c', 'world.c',
+  'group.c', 'witness.c',
 )
 # This build of steps.c checks its invariants, and the linker finds it before the library's.
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', '../../lib/core/steps.c',
@@ -34,6 +35,7 @@ chaos_sources = files(
   'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c',
   'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_rival.c', 'chaos_setup.c',
   'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
+  'chaos_failovers.c', 'chaos_groups.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
@@ -41,6 +43,10 @@ test('chaos', test_sim_chaos,
   timeout: 60)
 test('calm', test_sim_chaos,
   args: '--calm',
+  suite: 'sim',
+  timeout: 60)
+test('groups', test_sim_chaos,
+  args: '--groups',
   suite: 'sim',
   timeout: 60)
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint64_t delay_us(struct sim_dice *dice, uint64_t latency_us)
+uint64_t sim_delay_us(struct sim_dice *dice, uint64_t latency_us)
 {
 	uint64_t delay = latency_us + dice_between(dice, 0, sim->jitter_us);
 
@@ -34,7 +34,7 @@ struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kin
 				   uint64_t latency_us)
 {
 	struct sim_message *message = message_new();
-	uint64_t ready_us = sim->now_us + delay_us(&queue->dice, latency_us);
+	uint64_t ready_us = sim->now_us + sim_delay_us(&queue->dice, latency_us);
 
 	message->kind = kind;
 	message->sent_us = sim->now_us;

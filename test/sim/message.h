@@ -48,6 +48,7 @@ void sim_arrive_at_server(struct sim_conn *conn, struct sim_message *message);
 void sim_arrive_at_client(struct sim_conn *conn, struct sim_message *message);
 
 /* message.c */
+uint64_t sim_delay_us(struct sim_dice *dice, uint64_t latency_us);
 struct sim_message *sim_queue_push(struct sim_queue *queue, enum sim_message_kind kind,
 				   uint64_t latency_us);
 /* Is there anything on its way that would set a key under this token? */

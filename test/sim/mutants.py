@@ -6,7 +6,8 @@ usage: mutants.py [-n SCHEDULES] [-s SEED] [-j JOBS] BUILD [NAME...]
 BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patch in test/sim/mutants
 breaks a rule: its first line says which one, and how. The random schedules are to notice it, from
 SEED on, within that many of them; a few that need a coincidence are noticed by the scenes alone.
-A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones.
+A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones, and one
+whose name begins with GROUP_ gets schedules with groups.
 To save time, one that a scene has noticed gets only a tenth of the schedules.
 Fails if one is noticed by neither, or if something is found where nothing is broken.
 """
@@ -43,10 +44,11 @@ class Lab:
             return 0
         return len(re.findall(r":[FE]:\w+:\w+:", text)) or 1
 
-    def by_chaos(self, room, schedules, calm=False):
+    def by_chaos(self, room, schedules, name=""):
         """(Schedules that it took, or None; what was found.)"""
         options = f"--as-it-is --jobs 1 --seeds {schedules} --seed {self.seed}".split()
-        text = run(room / CHAOS, *options, *(["--calm"] if calm else []))
+        kind = {"CALM": ["--calm"], "GROUP": ["--groups"]}.get(name.partition("_")[0], [])
+        text = run(room / CHAOS, *options, *kind)
         if text is None:
             return None, "nothing"
         violation = re.search(r"VIOLATION in seed (\d+) at .*? ms: (.*)", text)
@@ -61,7 +63,7 @@ class Lab:
             self.builder.break_rule(name, room)
             scenes = self.by_scenes(room)
             schedules = self.schedules // 10 if scenes else self.schedules
-            seen = (scenes, *self.by_chaos(room, schedules, name.startswith("CALM_")))
+            seen = (scenes, *self.by_chaos(room, schedules, name))
         return (*seen, time.monotonic() - start)
 
 

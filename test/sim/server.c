@@ -365,6 +365,10 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 		*answer = error_of("CHANGED another server answers here");
 		return;
 	}
+	if (server->replica && server->group != NULL && server->group->kind == SIM_CLUSTER) {
+		*answer = error_of("MOVED to another server");
+		return;
+	}
 	if (server->replica && sim_server_writes(server, command)) {
 		*answer = error_of("READONLY You can't write against a read only replica.");
 		return;

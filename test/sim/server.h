@@ -52,6 +52,13 @@ struct sim_record {
 	struct rlk_history history;
 };
 
+/* The key with ":term" behind that of the incarnation. */
+struct sim_term {
+	char run_id[RLK_RUN_ID_MAX];
+	uint64_t born_us, epoch, since_us;
+	bool admitted;
+};
+
 /* What a node knows; what of it survives a crash is the crash's business. */
 struct sim_data {
 	struct sim_key keys[SIM_KEYS_MAX];
@@ -61,6 +68,7 @@ struct sim_data {
 	struct sim_life first, lives[SIM_LIVES]; /* The last ones are listed, of... */
 	unsigned listed, life_count;
 	struct sim_record record;
+	struct sim_term term;
 };
 
 /* What a client was told at its last log-in; number 0: nothing. */
@@ -125,6 +133,8 @@ enum sim_memory { SIM_KEEPS_ALL, SIM_FORGETS_ALL, SIM_FORGETS_SOME };
 
 struct sim_server {
 	unsigned index, runs;
+	struct sim_group *group; /* NULL: it is independent. */
+	unsigned slot, host;
 	struct sim_clock clock;
 	struct sim_data data, saved; /* saved: what SIM_FORGETS_SOME comes back with. */
 	char run_id[RLK_RUN_ID_MAX];
@@ -296,6 +306,7 @@ void sim_wipe(unsigned node, enum sim_wipe how);
 /* server_lifecycle.c */
 /* The process goes on, without its data and its connections. */
 void sim_lose_data(unsigned node);
+void sim_end_connections(unsigned node, bool quietly);
 void sim_save(unsigned node);
 /* Crash. Connections end at once; @quietly: without a word to the other side. */
 void sim_stop(unsigned node, enum sim_memory memory, bool quietly);

@@ -94,7 +94,7 @@ void sim_promote(unsigned node, enum sim_memory memory)
 	server->promotion = server->runs; /* The process is the same, and so is its run id. */
 }
 
-static void end_connections(unsigned node, bool quietly)
+void sim_end_connections(unsigned node, bool quietly)
 {
 	struct sim_conn *conn;
 
@@ -107,13 +107,13 @@ static void end_connections(unsigned node, bool quietly)
 
 void sim_promote_anew(unsigned node, enum sim_memory memory)
 {
-	end_connections(node, false);
+	sim_end_connections(node, false);
 	sim_promote(node, memory);
 }
 
 void sim_lose_data(unsigned node)
 {
-	end_connections(node, false);
+	sim_end_connections(node, false);
 	forget(&sim->servers[node], SIM_FORGETS_ALL);
 	sim->servers[node].runs++;
 }
@@ -125,7 +125,7 @@ void sim_stop(unsigned node, enum sim_memory memory, bool quietly)
 	sim_note("node %u stops, memory %d", node, (int)memory);
 	server->up = server->paused = server->replica = false;
 	forget(server, memory);
-	end_connections(node, quietly);
+	sim_end_connections(node, quietly);
 }
 
 void sim_start(unsigned node)

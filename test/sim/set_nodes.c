@@ -223,6 +223,7 @@ void sim_client_start(struct sim_client *client)
 
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if (!client->nodes[i].left) {
+			sim_group_prepare(client, i);
 			rlk_node_connect(&client->nodes[i]);
 		}
 	}

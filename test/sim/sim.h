@@ -24,6 +24,7 @@ struct sim;
 struct sim_client;
 struct sim_lock;
 struct sim_conn;
+struct sim_group;
 struct sim_job;
 struct sim_link;
 struct sim_message;
@@ -44,6 +45,8 @@ static inline uint64_t sim_clock_at(const struct sim_clock *clock, uint64_t at_u
 
 #include "judge_replies.h"
 #include "server.h"
+/* After server.h. */
+#include "group.h"
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
@@ -71,6 +74,8 @@ struct sim_conn {
 	uint64_t intact_us;	     /* Of the server, at the log-in. */
 	char run_id[RLK_RUN_ID_MAX]; /* Of the process that it has logged in to. */
 	unsigned promotion;
+	uint64_t epoch; /* In which a group has confirmed the server; else 0. */
+	bool term_admitted;
 	struct sim_queue to_server, to_client;
 };
 
@@ -97,6 +102,8 @@ void sim_conn_break(struct sim_conn *conn);
 void sim_conn_server_gone(struct sim_conn *conn, bool quietly);
 /* Deliver again what waited for a pause to end. */
 void sim_conn_wake(struct sim_conn *conn);
+/* Until when a partition of its group holds it up. */
+uint64_t sim_conn_cut_off_us(const struct sim_conn *conn);
 void sim_conns_free(void);
 
 /* ---- Clients --------------------------------------------------------------------------------- */
@@ -140,6 +147,10 @@ struct sim_client {
 
 	/* connection.c */
 	bool has_strays[SIM_NODES_MAX]; /* A closed connection may still have commands under way. */
+
+	/* witness.c */
+	struct sim_group_link *groups[SIM_URLS_MAX];
+	uint64_t cut_off_us[SIM_GROUPS_MAX][SIM_MACHINES_MAX];
 
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
@@ -306,6 +317,17 @@ struct sim_tally {
 	uint64_t frees;	    /* Queries that found a lock free. */
 	uint64_t early;	    /* Leases begun or lengthened with early votes. */
 	uint64_t drains;    /* That ended. */
+
+	uint64_t failovers; /* Of groups. */
+	uint64_t moved_slots;
+	uint64_t partitions;
+	uint64_t terms;	      /* Begun by a login. */
+	uint64_t admitted;    /* Terms. */
+	uint64_t deposed;     /* Grants and renewals by masters that had been replaced. */
+	uint64_t carried;     /* Leases renewed by a master during the guard of its term. */
+	uint64_t deferred;    /* Answers that waited for a confirmation. */
+	uint64_t unconfirmed; /* Waits for one that failed. */
+	uint64_t stand_ins;   /* Answers of a plain node in place of its group. */
 };
 
 typedef void sim_event_fn(void *data);
@@ -324,7 +346,6 @@ struct sim {
 	unsigned node_count, client_count;
 	struct rlk_config config; /* For new clients. */
 	struct rlk_lists lists;	  /* The same; empty: all nodes are in one. */
-	struct sim_server servers[SIM_NODES_MAX];
 	struct sim_client *clients;
 	struct sim_lock *locks;
 	struct sim_job *jobs;
@@ -350,6 +371,16 @@ struct sim {
 	uint64_t watch_us; /* When a lease ends whose end must have been noticed. */
 	struct sim_resource resources[SIM_KEYS_MAX];
 	struct sim_tally tally;
+
+	unsigned group_count, url_count;
+	struct sim_group *groups[SIM_GROUPS_MAX];
+	struct sim_url urls[SIM_URLS_MAX];
+	struct sim_place_use places[SIM_NODES_MAX];
+	struct sim_question *questions;
+	uint64_t witness_lag_us; /* Added to the latency, each way. */
+
+	/* Last, because only the ones in use are cleared. Those of groups follow the others. */
+	struct sim_server servers[SIM_SERVERS_MAX];
 };
 
 /* There is one at a time. */

@@ -169,7 +169,11 @@ void sim_new(unsigned nodes, uint64_t seed)
 {
 	unsigned i;
 
-	sim = sim_alloc(sizeof *sim);
+	sim = malloc(sizeof *sim);
+	if (sim == NULL) {
+		abort();
+	}
+	memset(sim, 0, offsetof(struct sim, servers) + SIM_NODES_MAX * sizeof sim->servers[0]);
 	sim->trace = getenv("SIM_TRACE") != NULL;
 	sim->now_us = SIM_START_US;
 	sim->seed = seed;
@@ -243,6 +247,10 @@ void sim_end(void)
 	}
 	sim_fail_if(sim->surveys != 0, "%u surveys do not end", sim->surveys);
 	sim_conns_free();
+	sim_questions_free();
+	while (sim->group_count > 0) {
+		free(sim->groups[--sim->group_count]);
+	}
 	while ((lock = sim->locks) != NULL) {
 		sim->locks = lock->next;
 		check_told(lock);

@@ -1,0 +1,277 @@
+/* chaos_failovers.c - what happens to a group: failovers, moved slots, partitions and crashes, of
+ * which each witness hears at a time of its own. */
+#include <string.h>
+
+#include "chaos.h"
+#include "core/validity.h"
+
+#define MACHINES_MAX 5
+#define TRUST_US (RLK_TRUST_MS * UINT64_C(1000))
+
+static struct {
+	struct machine {
+		struct sim_group *group;
+		unsigned index;
+		uint64_t isolated_until_us;
+		/* For each slot: its last epoch as the master, and since when a majority has known
+		 * of a later one, or 0. */
+		uint64_t epoch[RLK_VOTERS_MAX], deposed_us[RLK_VOTERS_MAX];
+	} machines[SIM_GROUPS_MAX][MACHINES_MAX];
+	uint64_t failover_epoch[SIM_GROUPS_MAX];
+	uint32_t acts; /* Ordinal. */
+} state;
+
+static struct machine *machine_of(const struct sim_group *group, unsigned index)
+{
+	return &state.machines[group->index][index];
+}
+
+static uint64_t any_time_us(struct sim_dice *dice)
+{
+	return dice_between(dice, 0,
+			    dice_chance(dice, 50) ? TRUST_US : 3 * (TRUST_US + chaos->pace_us));
+}
+
+/* ---- News ------------------------------------------------------------------------------------ */
+
+static void note_role(struct machine *machine, unsigned slot)
+{
+	const struct sim_group *group = machine->group;
+	unsigned informed = 0;
+
+	if (group->views[slot].host == machine->index) {
+		machine->epoch[slot] = group->views[slot].epoch;
+		machine->deposed_us[slot] = 0;
+	}
+	for (unsigned i = 0; i < group->machines; i++) {
+		informed += group->witnesses[i].views[slot].epoch > machine->epoch[slot];
+	}
+	if (machine->deposed_us[slot] == 0 && informed >= rlk_quorum(group->machines)) {
+		machine->deposed_us[slot] = sim->now_us;
+	}
+}
+
+static void note_roles(const struct sim_group *group)
+{
+	for (unsigned slot = 0; slot < group->slots; slot++) {
+		for (unsigned host = 0; host < SIM_HOSTS; host++) {
+			note_role(machine_of(group, host), slot);
+		}
+	}
+}
+
+static bool hears(struct machine *machine, sim_event_fn *again)
+{
+	if (sim->now_us < machine->isolated_until_us) {
+		sim_at(machine->isolated_until_us, again, machine);
+	}
+	return sim->now_us >= machine->isolated_until_us && !chaos->over;
+}
+
+static void on_news(void *data)
+{
+	struct machine *machine = data;
+
+	if (hears(machine, on_news)) {
+		sim_group_learn(machine->group, machine->index);
+		note_roles(machine->group);
+	}
+}
+
+static void on_demotion(void *data)
+{
+	struct machine *machine = data;
+
+	if (hears(machine, on_demotion)) {
+		sim_group_demote(machine->group, machine->index);
+	}
+}
+
+static void spread_news(struct sim_group *group, struct sim_dice *dice)
+{
+	uint64_t most_us = PICK(dice, 1000, 1000, 300000, 2000000, 8000000);
+
+	note_roles(group);
+	for (unsigned i = 0; i < group->machines; i++) {
+		sim_at(sim->now_us + dice_between(dice, 0, most_us), on_news, machine_of(group, i));
+		if (group->kind == SIM_SENTINEL) {
+			sim_at(sim->now_us + any_time_us(dice), on_demotion, machine_of(group, i));
+		}
+	}
+}
+
+/* ---- A new master ---------------------------------------------------------------------------- */
+
+/* It is assumed that a Cluster's server does not get a slot back, with its connections, while it is
+ * still trusted from before. */
+static void end_trusted_connections(const struct sim_server *server)
+{
+	uint64_t deposed_us = machine_of(server->group, server->host)->deposed_us[server->slot];
+
+	if (server->group->kind == SIM_CLUSTER &&
+	    (deposed_us == 0 || sim->now_us < deposed_us + TRUST_US)) {
+		sim_end_connections(server->index, false);
+	}
+}
+
+/* It is also assumed that a slot does not bring a server its own term back, after a failover has
+ * lost a later one. */
+static bool may_move_to(const struct sim_server *server)
+{
+	const struct sim_group *group = server->group;
+	const struct sim_server *master = sim_group_master(group, server->slot);
+
+	return group->kind == SIM_CLUSTER && master->up && server->replica &&
+	       (strcmp(master->data.term.run_id, server->run_id) != 0 ||
+		state.failover_epoch[group->index] < master->data.term.epoch);
+}
+
+static void change_master(struct sim_group *group, unsigned slot, struct sim_dice *dice)
+{
+	unsigned host = (group->views[slot].host + PICK(dice, 1, 2)) % SIM_HOSTS;
+	const struct sim_server *server = sim_group_server(group, slot, host);
+
+	if (!server->up) {
+		return;
+	}
+	end_trusted_connections(server);
+	if (dice_chance(dice, 30) && may_move_to(server)) {
+		sim_group_move_slot(group, slot, host);
+	} else {
+		if (dice_chance(dice, 40)) {
+			sim_group_replicate(group, slot, host);
+		}
+		sim_group_fail_over(group, slot, host);
+		state.failover_epoch[group->index] = group->epoch;
+	}
+	spread_news(group, dice);
+}
+
+/* ---- Failures -------------------------------------------------------------------------------- */
+
+/* Each client is on one side, or reaches both. */
+static void partition(struct sim_group *group, uint32_t side, struct sim_dice *dice)
+{
+	uint64_t for_us = any_time_us(dice);
+
+	sim->tally.partitions++;
+	for (unsigned i = 0; i < group->machines; i++) {
+		if ((side >> i & 1) != 0) {
+			machine_of(group, i)->isolated_until_us = sim->now_us + for_us;
+		}
+	}
+	for (unsigned client = 0; client < chaos->client_count; client++) {
+		uint32_t cut = PICK(dice, side, ~side, ~side, 0, 0);
+
+		for (unsigned i = 0; i < group->machines; i++) {
+			if ((cut >> i & 1) != 0) {
+				sim_group_cut(chaos->clients[client], group, i, for_us);
+			}
+		}
+	}
+}
+
+static void on_restart(void *data)
+{
+	const struct machine *machine = data;
+
+	sim_group_start(machine->group, machine->index);
+}
+
+static void crash(struct sim_group *group, unsigned machine, struct sim_dice *dice)
+{
+	enum sim_memory memory =
+		(enum sim_memory)PICK(dice, SIM_KEEPS_ALL, SIM_FORGETS_ALL, SIM_FORGETS_SOME);
+
+	if (machine >= SIM_HOSTS || dice_chance(dice, 30)) {
+		group->witnesses[machine].up = false;
+		group->witnesses[machine].resets++;
+	} else {
+		sim_group_stop(group, machine, memory, dice_chance(dice, 30));
+		state.failover_epoch[group->index] = group->epoch; /* It may lose a term, too. */
+	}
+	chaos->struck[CHAOS_CRASH]++;
+	sim_at(sim->now_us + any_time_us(dice) / 4, on_restart, machine_of(group, machine));
+}
+
+static void strike(struct sim_group *group, struct sim_dice *dice)
+{
+	unsigned slot = (unsigned)dice_between(dice, 0, group->slots - 1);
+	unsigned machine = (unsigned)dice_between(dice, 0, group->machines - 1);
+	unsigned master = group->views[slot].host, roll = (unsigned)dice_between(dice, 0, 99);
+
+	if (roll < 20) {
+		change_master(group, slot, dice);
+	} else if (roll < 45) {
+		partition(group, 1U << master | (dice_chance(dice, 30) ? 1U << machine : 0), dice);
+		change_master(group, slot, dice);
+	} else if (roll < 52) {
+		crash(group, master, dice);
+		change_master(group, slot, dice);
+	} else if (roll < 62) {
+		crash(group, machine, dice);
+	} else if (roll < 70) {
+		partition(group, (uint32_t)dice_roll(dice), dice);
+	} else if (roll < 80 && group->kind == SIM_CLUSTER) {
+		sim_group_raise_epoch(group, slot);
+		spread_news(group, dice);
+	} else {
+		sim_group_replicate(group, slot, machine % SIM_HOSTS);
+		sim_save(sim_group_master(group, slot)->index);
+	}
+}
+
+static void on_fate(void *data)
+{
+	struct sim_dice dice;
+
+	if (chaos->over) {
+		return;
+	}
+	if (chaos_decide(CHAOS_GROUPS, state.acts, &dice)) {
+		strike(sim->groups[dice_between(&dice, 0, sim->group_count - 1)], &dice);
+	}
+	state.acts++;
+	chaos_next(CHAOS_GROUPS, state.acts, sim->now_us + any_time_us(&dice) / 2, on_fate, data);
+}
+
+void chaos_failovers_start(void)
+{
+	memset(&state, 0, sizeof state);
+	for (unsigned i = 0; i < sim->group_count; i++) {
+		for (unsigned j = 0; j < MACHINES_MAX; j++) {
+			state.machines[i][j].group = sim->groups[i];
+			state.machines[i][j].index = j;
+		}
+		note_roles(sim->groups[i]);
+	}
+	chaos_next(CHAOS_GROUPS, 0,
+		   dice_between(&chaos->dice, sim->now_us, (sim->now_us + chaos->end_us) / 2),
+		   on_fate, NULL);
+}
+
+void chaos_failovers_end(void)
+{
+	const struct sim_place_use *first = &sim->places[0];
+
+	for (unsigned i = 0; i < sim->group_count; i++) {
+		struct sim_group *group = sim->groups[i];
+
+		for (unsigned j = 0; j < group->machines; j++) {
+			sim_group_start(group, j);
+		}
+		/* A plain URL needs its server back. */
+		if (first->url == NULL && group->views[0].host != first->host) {
+			sim_group_fail_over(group, 0, first->host);
+		}
+		sim_group_settle(group);
+	}
+	for (struct sim_conn *conn = sim->conns; conn != NULL; conn = conn->next) {
+		if (sim_conn_cut_off_us(conn) > sim->now_us) {
+			sim_conn_server_gone(conn, true);
+		}
+	}
+	for (struct sim_client *client = sim->clients; client != NULL; client = client->next) {
+		memset(client->cut_off_us, 0, sizeof client->cut_off_us);
+	}
+}

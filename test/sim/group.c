@@ -1,0 +1,288 @@
+/* group.c - the servers of a group: replication, failovers, moved slots, and what witnesses know.
+ *
+ * A failover needs no election, as with SENTINEL FAILOVER or CLUSTER FAILOVER TAKEOVER, and a
+ * master that is cut off never stops by itself, as in a Cluster with one shard. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "core/guard.h"
+#include "core/validity.h"
+#include "sim.h"
+
+static unsigned index_of(const struct sim_group *group, unsigned slot, unsigned host)
+{
+	return SIM_NODES_MAX + (group->index * RLK_VOTERS_MAX + slot) * SIM_HOSTS + host;
+}
+
+struct sim_server *sim_group_server(const struct sim_group *group, unsigned slot, unsigned host)
+{
+	return &sim->servers[index_of(group, slot, host)];
+}
+
+struct sim_server *sim_group_master(const struct sim_group *group, unsigned slot)
+{
+	return sim_group_server(group, slot, group->views[slot].host);
+}
+
+/* ---- Terms: lib/redis/lua/term.lua ----------------------------------------------------------- */
+
+static bool is_same_reign(const struct sim_server *server, uint64_t epoch)
+{
+	return strcmp(server->data.term.run_id, server->run_id) == 0 &&
+	       (server->group->kind == SIM_CLUSTER || server->data.term.epoch == epoch);
+}
+
+static void begin_term(struct sim_server *server, uint64_t epoch, uint64_t since_us)
+{
+	server->data.term = (struct sim_term){
+		.born_us = server->data.born_us, .epoch = epoch, .since_us = since_us};
+	memcpy(server->data.term.run_id, server->run_id, sizeof server->run_id);
+}
+
+bool sim_term_enrol(struct sim_server *server, uint64_t epoch, struct rlk_enrolment *enrolment)
+{
+	const struct sim_view *own = &server->group->witnesses[server->host].views[server->slot];
+	const struct sim_term *term = &server->data.term;
+
+	if (server->replica || (server->group->kind == SIM_CLUSTER && own->epoch != epoch)) {
+		return false;
+	}
+	if (!is_same_reign(server, epoch) || term->born_us != server->data.born_us) {
+		begin_term(server, epoch, enrolment->node_now_us);
+		sim_note("node %u begins a term in epoch %" PRIu64, server->index, epoch);
+		sim->tally.terms++;
+	}
+	enrolment->term_us = term->since_us;
+	enrolment->term_admitted = term->admitted;
+	return true;
+}
+
+static bool is_confirmed(const struct sim_group *group, unsigned slot)
+{
+	unsigned agree = 0;
+
+	for (unsigned i = 0; i < group->machines; i++) {
+		agree += group->witnesses[i].views[slot].epoch == group->views[slot].epoch;
+	}
+	return agree >= rlk_quorum(group->machines);
+}
+
+bool sim_group_admit(struct sim_group *group, unsigned slot)
+{
+	struct sim_server *server = sim_group_master(group, slot);
+	const struct sim_facts facts = sim_server_facts(server);
+	const struct sim_word_given word = {
+		rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm),
+		RLK_ADMITTED_AGE_US};
+	uint64_t epoch = group->views[slot].epoch;
+	bool is_first = server->data.term.since_us == 0 || is_same_reign(server, epoch);
+	struct sim_seen seen = {.number = 0};
+
+	if (!server->up || !is_confirmed(group, slot) ||
+	    sim_server_admit(server, &facts, &seen, &word) != SIM_ADMITTED) {
+		return false;
+	}
+	sim_note("node %u is admitted", server->index);
+	begin_term(server, epoch, sim_clock_read(&server->clock));
+	server->data.term.admitted = is_first;
+	sim->tally.admitted += is_first;
+	return is_first;
+}
+
+/* ---- Roles ----------------------------------------------------------------------------------- */
+
+void sim_group_replicate(struct sim_group *group, unsigned slot, unsigned host)
+{
+	struct sim_server *server = sim_group_server(group, slot, host);
+
+	if (server->replica && server->up && sim_group_master(group, slot)->up) {
+		server->data = sim_group_master(group, slot)->data;
+	}
+}
+
+static void demote(struct sim_server *server)
+{
+	if (server->replica) {
+		return;
+	}
+	sim_demote(server->index);
+	server->lost_us = sim->now_us;
+	if (server->group->kind == SIM_SENTINEL) {
+		sim_end_connections(server->index, false);
+	}
+}
+
+void sim_group_demote(struct sim_group *group, unsigned host)
+{
+	for (unsigned slot = 0; slot < group->slots && host < SIM_HOSTS; slot++) {
+		if (group->views[slot].host != host) {
+			demote(sim_group_server(group, slot, host));
+		}
+	}
+}
+
+static void begin_epoch(struct sim_group *group, unsigned slot, unsigned host)
+{
+	group->views[slot] = (struct sim_view){host, ++group->epoch};
+	sim_note("group %u, slot %u: machine %u (node %u) is the master in epoch %" PRIu64,
+		 group->index, slot, host, index_of(group, slot, host), group->epoch);
+	if (group->kind == SIM_CLUSTER) {
+		group->witnesses[host].views[slot] = group->views[slot];
+	}
+}
+
+/* Sentinel may even choose a former master that has never heard of its successor. */
+void sim_group_fail_over(struct sim_group *group, unsigned slot, unsigned host)
+{
+	struct sim_server *server = sim_group_server(group, slot, host);
+
+	if (group->kind == SIM_CLUSTER) {
+		demote(server);
+		sim_promote(server->index, SIM_KEEPS_ALL);
+	} else if (server->replica) {
+		sim_promote_anew(server->index, SIM_KEEPS_ALL);
+	}
+	begin_epoch(group, slot, host);
+	sim->tally.failovers++;
+}
+
+void sim_group_move_slot(struct sim_group *group, unsigned slot, unsigned host)
+{
+	struct sim_server *from = sim_group_master(group, slot);
+	struct sim_server *to = sim_group_server(group, slot, host);
+
+	demote(to);
+	to->data = from->data;
+	to->replica = false;
+	demote(from);
+	memset(&from->data, 0, sizeof from->data);
+	begin_epoch(group, slot, host);
+	group->witnesses[from->host].views[slot] = group->views[slot];
+	sim->tally.moved_slots++;
+}
+
+void sim_group_raise_epoch(struct sim_group *group, unsigned slot)
+{
+	begin_epoch(group, slot, group->views[slot].host);
+}
+
+void sim_group_stop(struct sim_group *group, unsigned host, enum sim_memory memory, bool quietly)
+{
+	for (unsigned slot = 0; slot < group->slots; slot++) {
+		struct sim_server *server = sim_group_server(group, slot, host);
+		bool was_replica = server->replica;
+
+		sim_stop(server->index, memory, quietly);
+		server->replica = was_replica;
+	}
+	if (group->kind == SIM_CLUSTER) {
+		group->witnesses[host].up = false;
+		group->witnesses[host].resets++;
+	}
+}
+
+void sim_group_start(struct sim_group *group, unsigned host)
+{
+	for (unsigned slot = 0; slot < group->slots && host < SIM_HOSTS; slot++) {
+		if (!sim_group_server(group, slot, host)->up) {
+			sim_start(index_of(group, slot, host));
+		}
+	}
+	group->witnesses[host].up = true;
+}
+
+/* ---- Witnesses ------------------------------------------------------------------------------- */
+
+void sim_group_learn(struct sim_group *group, unsigned machine)
+{
+	sim_note("group %u: witness %u knows epoch %" PRIu64, group->index, machine, group->epoch);
+	memcpy(group->witnesses[machine].views, group->views, sizeof group->views);
+	if (group->kind == SIM_CLUSTER) {
+		sim_group_demote(group, machine);
+	}
+}
+
+void sim_group_settle(struct sim_group *group)
+{
+	for (unsigned i = 0; i < group->machines; i++) {
+		sim_group_learn(group, i);
+		sim_group_demote(group, i);
+	}
+}
+
+void sim_group_join(struct sim_group *group, unsigned machine)
+{
+	struct sim_witness *witness = &group->witnesses[machine];
+
+	*witness = (struct sim_witness){.member.address = {"machine", 0}, .up = true};
+	witness->member.address.port = 10000 * (group->index + 1) + group->names++;
+	snprintf(witness->member.id, sizeof witness->member.id, "%u", witness->member.address.port);
+	memcpy(witness->views, group->views, sizeof group->views);
+	group->machines = machine < group->machines ? group->machines : machine + 1;
+	for (unsigned i = 0; i < group->machines; i++) {
+		witness->knows[i] = group->witnesses[i].knows[machine] = group->witnesses[i].up;
+	}
+}
+
+void sim_group_forget(struct sim_group *group, unsigned machine)
+{
+	for (unsigned i = 0; i < group->machines; i++) {
+		group->witnesses[machine].knows[i] &= i == machine || group->witnesses[i].up;
+	}
+}
+
+/* ---- The beginning --------------------------------------------------------------------------- */
+
+static void add_slot(struct sim_group *group, unsigned slot)
+{
+	struct sim_server *server;
+
+	group->views[slot] = (struct sim_view){slot, ++group->epoch};
+	for (unsigned host = 0; host < SIM_HOSTS; host++) {
+		server = memset(sim_group_server(group, slot, host), 0, sizeof *server);
+		sim_server_init(index_of(group, slot, host));
+		server->group = group;
+		server->slot = slot;
+		server->host = host;
+		server->replica = host != slot;
+	}
+	server = sim_group_master(group, slot);
+	begin_term(server, group->epoch, server->data.born_us);
+	for (unsigned host = 0; host < SIM_HOSTS; host++) {
+		sim_group_replicate(group, slot, host);
+	}
+}
+
+struct sim_group *sim_group_new(enum sim_group_kind kind, unsigned machines, unsigned slots)
+{
+	struct sim_group *group = sim_alloc(sizeof *group);
+
+	assert(sim->group_count < SIM_GROUPS_MAX && machines >= SIM_HOSTS);
+	group->index = sim->group_count++;
+	group->kind = kind;
+	group->slots = slots;
+	sim->groups[group->index] = group;
+	for (unsigned slot = 0; slot < slots; slot++) {
+		add_slot(group, slot);
+	}
+	for (unsigned i = 0; i < machines; i++) {
+		sim_group_join(group, i);
+	}
+	return group;
+}
+
+struct sim_url *sim_url_new(struct sim_group *group, unsigned place, unsigned voters)
+{
+	struct sim_url *url = &sim->urls[sim->url_count++];
+
+	assert(sim->url_count <= SIM_URLS_MAX);
+	*url = (struct sim_url){.group = group,
+				.count = SIM_HOSTS,
+				.machines = {0, 1, 2},
+				.tags_keys = group->kind == SIM_CLUSTER};
+	for (unsigned slot = 0; slot < voters; slot++) {
+		sim->places[place + slot] = (struct sim_place_use){group, url, slot, 0};
+	}
+	return url;
+}
