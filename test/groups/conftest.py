@@ -17,6 +17,7 @@ sys.path[:0] = PATHS
 
 import processes  # noqa: E402
 from groups import Cluster, SentinelGroup  # noqa: E402
+from network import Network  # noqa: E402
 from servers import make_certs  # noqa: E402
 
 os.environ.pop("REDLOCK_NODES", None)
@@ -50,6 +51,13 @@ def certs(tmp_path_factory):
     if not os.environ.get("REDLOCK_HAS_TLS", "yes"):
         pytest.skip("this build has no TLS")
     return make_certs(tmp_path_factory.mktemp("certs"))
+
+
+@pytest.fixture
+def network():
+    """For a group that is to be partitioned."""
+    with Network() as private:
+        yield private
 
 
 @pytest.fixture

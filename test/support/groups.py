@@ -66,7 +66,7 @@ def catch_up(replica):
 
 
 def backdate_term(master, key, epoch):
-    master.ask("DEL", key, f"{key}:lives")
+    master.ask("SET", f"{key}:lives", "seed 1 seed")  # This hides a promotion.
     master.vote_at_once(key)
     master.ask("SET", f"{key}:term", f"{facts(master, 'INFO', 'server')['run_id']}:1:{epoch} 1 0")
 
@@ -76,16 +76,16 @@ class Group:
 
     @configuration has further lines for these, and @password is that of their default user. With
     @cert, from make_certs(), all members speak TLS only. A member that is silent for @timeout_ms is
-    considered down. @wrapper maps a member's port to what comes before its command line.
+    considered down. In a @network, from network.py, each member has a host of its own.
     """
 
-    kind = None
+    kind, host = None, "127.0.0.1"
 
     def __init__(
-        self, *, configuration=(), password=None, cert=None, timeout_ms=60000, wrapper=lambda _: ()
+        self, *, configuration=(), password=None, cert=None, timeout_ms=60000, network=None
     ):
         self.configuration, self.password, self.cert = configuration, password, cert
-        self.timeout_ms, self.wrapper = timeout_ms, wrapper
+        self.timeout_ms, self.network = timeout_ms, network
         self.servers, self.ports = [], []
         self.cleanup = contextlib.ExitStack()
         room = tempfile.TemporaryDirectory(prefix="redlock-group-", ignore_cleanup_errors=True)
@@ -107,8 +107,14 @@ class Group:
         port = port or self.ports.pop(0)
         lines += (f'requirepass "{password}"',) if password else ()
         lines += ("tls-replication yes",) if self.cert else ()
-        options = {"port": port, "cert": self.cert, "wrapper": self.wrapper(port)}
-        member = kind(self.place / str(port), *lines, **options)
+        host, wrapper = self.host, ()
+        if self.network:
+            host = self.network.add_host()
+            wrapper = self.network.entrance(host)
+            lines += (f"bind {host}", "protected-mode no")
+        lines += (f"{'sentinel ' if kind is Sentinel else 'replica-'}announce-ip {host}",)
+        member = kind(self.place / str(port), *lines, port=port, cert=self.cert, wrapper=wrapper)
+        member.host, member.address = host, f"{host}:{port}"
         self.cleanup.callback(member.end)
         return member
 
@@ -153,10 +159,9 @@ class SentinelGroup(Group):
         self.sentinel_password = sentinel_password
         self.sentinel_configuration = sentinel_configuration
         self.sentinels = []
-        announce = f"replica-announce-ip {host}"
-        master = self.launch_server(announce)
+        master = self.launch_server()
         for _ in range(replicas):
-            self.launch_server(announce, f"replicaof {host} {master.port}")
+            self.launch_server(f"replicaof {master.host} {master.port}")
         until(lambda: all(follows(replica, master) for replica in self.servers[1:]))
         for _ in range(sentinels):
             self.launch_sentinel(master)
@@ -175,10 +180,9 @@ class SentinelGroup(Group):
             self.sentinel_password,
             f"sentinel resolve-hostnames {names}",
             f"sentinel announce-hostnames {names}",
-            f"sentinel announce-ip {self.host}",
             "sentinel sentinel-user keeper",
             "sentinel sentinel-pass any",
-            f"sentinel monitor {self.name} {self.host} {master.port} {self.quorum}",
+            f"sentinel monitor {self.name} {master.host} {master.port} {self.quorum}",
             f"sentinel auth-user {self.name} keeper",
             f"sentinel auth-pass {self.name} any",
             f"sentinel down-after-milliseconds {self.name} {self.timeout_ms}",
@@ -187,7 +191,6 @@ class SentinelGroup(Group):
             *lines,
             port=port,
         )
-        sentinel.address = f"{self.host}:{sentinel.port}"
         self.sentinels.append(sentinel)
         return sentinel
 
@@ -208,9 +211,9 @@ class SentinelGroup(Group):
     def introduce(self):
         """Delivers the Sentinels' hello messages, which they only send every two seconds."""
         for sender in alive(self.sentinels):
-            epoch, port = self.epoch(sender), self.named_by(sender).port
-            own = f"{self.host},{sender.port},{sender.ask('SENTINEL', 'MYID')},{epoch}"
-            hello = f"{own},{self.name},{self.host},{port},{epoch}"
+            epoch, master = self.epoch(sender), self.named_by(sender)
+            own = f"{sender.host},{sender.port},{sender.ask('SENTINEL', 'MYID')},{epoch}"
+            hello = f"{own},{self.name},{master.host},{master.port},{epoch}"
             for receiver in alive(self.sentinels):
                 if receiver is not sender:
                     receiver.ask("PUBLISH", "__sentinel__:hello", hello)
@@ -290,7 +293,7 @@ class Cluster(Group):
         """Makes each server send its configuration to all others now, which gossip does slowly."""
         servers = alive(self.servers)
         for server, other in itertools.permutations(servers, 2):
-            server.ask("CLUSTER", "MEET", "127.0.0.1", other.port)
+            server.ask("CLUSTER", "MEET", other.host, other.port)
         ids = {server.id for server in servers}
         until(lambda: all(ids <= self.view(server).keys() for server in servers))
 
@@ -342,7 +345,7 @@ class Cluster(Group):
         slot, source = self.slot(key), self.master(key)
         target.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
         source.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id)
-        migrate = ("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "AUTH2", "keeper", "any")
+        migrate = ("MIGRATE", target.host, target.port, "", 0, 5000, "AUTH2", "keeper", "any")
         while keys := source.ask("CLUSTER", "GETKEYSINSLOT", slot, 100):
             source.ask(*migrate, "KEYS", *keys)
         for server in (target, source):
