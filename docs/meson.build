@@ -11,7 +11,7 @@ endforeach
 
 foreach name : ['async.c', 'billing.service', 'epoll.c', 'handover.sh', 'kubernetes/job.yaml',
   'kubernetes/nodes.yaml', 'many.c', 'nightly.cpp', 'oversell.c', 'redlock.conf', 'service.c',
-  'threads.c']
+  'shards.c', 'threads.c']
   install_data('../examples' / name, rename: name, install_dir: home / 'examples')
 endforeach
 

@@ -42,7 +42,14 @@ service = executable(
 	dependencies: [redlock_dep, threads_dep],
 )
 
-example_programs = [oversell, async, epoll, many, threads, service]
+shards = executable(
+	'shards',
+	'shards.c',
+	c_args: c_args_warn,
+	dependencies: redlock_dep,
+)
+
+example_programs = [oversell, async, epoll, many, threads, service, shards]
 if have_cpp
 	example_programs += executable(
 		'nightly',

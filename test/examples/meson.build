@@ -17,6 +17,8 @@ if have_cli and have_server
       args: [meson.project_build_root(), port],
       depends: example_programs + redlock_tool)
   endforeach
+  test('example shards', python, suite: 'examples', env: python_env,
+    args: [files('test_shards.py'), shards])
   if bash.found()
     test('demo, short', find_program('test_demo.sh'), suite: 'examples', is_parallel: false,
       args: [meson.project_build_root(), '23300'],
