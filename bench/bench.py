@@ -26,8 +26,10 @@ import instructions
 import outage_timeline
 import output
 from compare_etcd import etcd
+from compare_groups import groups, shards
 from compare_libraries import busy, libraries
 from compare_python import python, waiting
+from failover_outage import failover
 from saturation import saturation
 from spread import Series
 from tables import (
@@ -130,7 +132,7 @@ def measure_load(
 # ---- Tables --------------------------------------------------------------------------------------
 
 
-def describe(testbed: Testbed) -> None:
+def describe(testbed: Testbed, what: str) -> None:
     """What a reader needs to know in order to compare these figures with others."""
     info = pathlib.Path("/proc/cpuinfo").read_text()
     name = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
@@ -147,8 +149,7 @@ def describe(testbed: Testbed) -> None:
     print(
         "Client: {processors} processors ({processor}), load {load:.1f}, Linux {kernel}, "
         "{compiler}, hiredis {hiredis}, libuv {libuv}, TLS: {tls}".format(**machine),
-        f"Nodes:  {len(testbed.nodes)} {testbed.what} "
-        f"({', '.join(products).strip() or 'version unknown'})",
+        f"Nodes:  {what} ({', '.join(products).strip() or 'version unknown'})",
         sep="\n", end="\n\n", flush=True,
     )  # fmt: skip
 
@@ -407,6 +408,7 @@ TABLES = {
 MODES = {
     each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
 }
+GROUP_MODES = {each.__name__: each for each in (groups, shards, failover)}
 
 
 def open_testbed(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:
@@ -418,8 +420,14 @@ def open_testbed(asked: argparse.Namespace) -> contextlib.AbstractContextManager
 
 
 def run(asked: argparse.Namespace) -> None:
+    if asked.mode in GROUP_MODES:
+        with local_testbed() as testbed:  # Only to learn the version of the servers.
+            describe(testbed, "on this machine, without persistence")
+        output.document["servers"] = []
+        GROUP_MODES[asked.mode](asked)
+        return
     with open_testbed(asked) as testbed:
-        describe(testbed)
+        describe(testbed, f"{len(testbed.nodes)} {testbed.what}")
         if asked.mode != "report":
             MODES[asked.mode](asked, testbed)
             return
@@ -430,7 +438,7 @@ def run(asked: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    asked = command_line.parse(MODES, TABLES, CONDITIONS)
+    asked = command_line.parse([*MODES, *GROUP_MODES], TABLES, CONDITIONS)
     try:
         with contextlib.redirect_stdout(io.StringIO() if asked.json else sys.stdout):
             run(asked)

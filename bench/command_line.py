@@ -12,9 +12,10 @@ DESCRIPTION = """Measure how long libredlock takes to acquire a lock, compared w
 client that sends the same commands on bare sockets. By default, the benchmark starts five servers
 without persistence on this machine. An option whose description begins with a mode applies to that
 mode."""
-MAY_HOLD_PASSWORD = re.compile(r"://|@")
+MAY_HOLD_PASSWORD = re.compile(r"://|@|password=", re.IGNORECASE)
 RATE_MAX = 1_000_000  # As in c/workload.h.
 RATE_MODES = "summary", "load", "tls"
+GROUP_MODES = "groups", "shards", "failover"
 RATE_IN_FLIGHT = "1024"
 
 
@@ -140,6 +141,8 @@ def parse(modes: Collection[str], tables: Collection[str],
     if (asked.cluster or nodes is not None) and asked.mode == "tls":
         parser.error("tls starts its own servers; to measure yours over TLS, leave out the mode "
                      "and give --nodes their rediss:// URLs")  # fmt: skip
+    if (asked.cluster or nodes is not None) and asked.mode in GROUP_MODES:
+        parser.error(f"{asked.mode} starts its own servers; to measure yours, leave out the mode")
     if asked.rate and asked.mode not in RATE_MODES:
         parser.error(f"--rate works with the modes {', '.join(RATE_MODES)}")
     if asked.rate and not asked.in_flight:

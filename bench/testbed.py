@@ -122,7 +122,8 @@ class Testbed:
     def suits_other_libraries(self) -> bool:
         if not self.is_plain:
             note("other lock libraries are left out: they are set up only for nodes that are all "
-                 "available, without a password, database, TLS or key format")  # fmt: skip
+                 "available, without a password, database, TLS, key format, Sentinel or "
+                 "Cluster")  # fmt: skip
         return bool(self.is_plain)
 
     def urls_under(self, condition: str) -> list[str]:

@@ -94,6 +94,9 @@ const char *baseline_obstacle(const struct plan *plan)
 		if (rlk_url_parse(&url, plan->urls[i]) != NULL) {
 			return "a URL is not valid";
 		}
+		if (url.group != RLK_URL_SERVER) {
+			return "it does not support Sentinel or Cluster URLs";
+		}
 		if (url.kind == RLK_URL_TLS) {
 			return "it does not support TLS";
 		}

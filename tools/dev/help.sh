@@ -132,6 +132,9 @@ Other modes, and what they measure:
 ./dev bench load [--condition LIST]    latency, throughput, CPU time and memory; with --condition,
                                        latency when servers fail or are far away
 ./dev bench tls                        the same servers with and without TLS
+./dev bench groups                     Sentinel and Cluster URLs, and plain URLs to the same masters
+./dev bench shards                     the work per shard when names are spread over a Cluster
+./dev bench failover                   the wait for a lock after the master of a group has crashed
 ./dev bench steps                      renewal and handover
 ./dev bench contend                    many processes competing for a lock, fenced lock or semaphore
 ./dev bench growth                     many locks in one client
@@ -141,8 +144,8 @@ Other modes, and what they measure:
 ./dev bench instructions [--update]    instructions per cycle (callgrind), compared with
                                        bench/instructions.json and with a build without TLS
 ./dev bench report [--quick] [TABLE...]
-                                       the tables in docs/benchmarks.md and bench/README.md, which
-                                       takes about half an hour
+                                       the tables in docs/benchmarks.md and bench/README.md, except
+                                       those for Sentinel and Cluster; takes about half an hour
 DETAILS
 		;;
 	package)

@@ -29,6 +29,9 @@ bench_prepare()
 	if wants report "$@" || wants contend "$@" || wants peers "$@"; then
 		ninja -C build bench/delay-relay
 	fi
+	if wants shards "$@" || wants failover "$@"; then
+		ninja -C build examples/shards cli/redlock
+	fi
 	if wants report "$@" || [[ " $* " = *" --svg"* ]]; then
 		have gnuplot || wanted+=(gnuplot-nox)
 	fi
