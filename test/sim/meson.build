@@ -21,6 +21,7 @@ scene_sources = files(
   'scene_node_queue_faults.c', 'scene_peek.c', 'scene_pending_release.c', 'scene_permit.c',
   'scene_reconnect.c', 'scene_removed_nodes.c', 'scene_repair.c', 'scene_replies.c',
   'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
+  'scene_group.c', 'scene_group_lists.c', 'scene_group_wait.c', 'scene_witnesses.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep,
   override_options: unoptimized)

@@ -1,0 +1,186 @@
+/* scene_witnesses.c - who the witnesses of a group are, as they come and go. */
+#include "scene_group.h"
+
+static const struct rlk_witnesses *witnesses_of(const struct sim_client *client)
+{
+	return &client->groups[0]->core.witnesses;
+}
+
+static void all_forget(void)
+{
+	for (unsigned i = 0; i < the_group->machines; i++) {
+		sim_group_forget(the_group, i);
+	}
+}
+
+TEST(a_witness_with_two_addresses_counts_once)
+{
+	struct sim_url *url = scene_group_new(SIM_SENTINEL, 3, 1);
+
+	url->by_name = true;
+	url->machines[1] = 0;
+	scene_enter();
+	scene_cut_off(alice, 1, 3, HOUR);
+	sim_run(10 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(scene_try(bob), REDLOCK_OK);
+}
+
+TEST(a_listed_witness_is_not_also_polled_at_the_address_that_it_announces)
+{
+	scene_group_new(SIM_SENTINEL, 3, 1)->by_name = true;
+	alice = scene_client();
+	sim_run(500 * MS);
+	the_group->witnesses[2].asked = 0;
+	sim_run(10 * S);
+	ck_assert_uint_eq(the_group->witnesses[2].asked, 10);
+}
+
+TEST(a_sentinel_that_knows_no_others_is_not_a_majority)
+{
+	scene_group_new(SIM_SENTINEL, 3, 1);
+	the_group->witnesses[1].up = the_group->witnesses[2].up = false;
+	all_forget();
+	ck_assert_int_eq(scene_try(scene_client()), REDLOCK_ENOQUORUM);
+}
+
+TEST(silence_never_lowers_the_total)
+{
+	for (enum sim_group_kind kind = 0; kind < SIM_GROUP_KINDS; kind++) {
+		scene_group(kind, 7);
+		for (unsigned reached = 6; reached >= 3; reached--) {
+			ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+			the_group->witnesses[reached].up = false;
+			sim_run(100 * S);
+			ck_assert_uint_eq(witnesses_of(alice)->total, 7);
+		}
+		ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+		ck_assert_int_eq(scene_try(scene_client()), REDLOCK_ENOQUORUM);
+	}
+}
+
+TEST(a_minority_that_is_reset_does_not_lower_the_total)
+{
+	scene_group(SIM_SENTINEL, 5);
+	for (unsigned i = 2; i < 5; i++) {
+		the_group->witnesses[i].up = false;
+	}
+	all_forget();
+	sim_run(20 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+}
+
+/* The name in the URL leads to a new Sentinel on @machine. */
+static void replace_sentinel(struct sim_url *url, unsigned listed, unsigned machine)
+{
+	the_group->witnesses[url->machines[listed]].up = false;
+	sim_group_join(the_group, machine);
+	url->machines[listed] = machine;
+	sim_run(2 * S);
+}
+
+TEST(a_holder_outlives_hundreds_of_replaced_sentinels_if_the_dead_ones_are_removed)
+{
+	struct sim_url *url = scene_group_new(SIM_SENTINEL, 3, 1);
+	struct sim_lock *lock;
+
+	url->by_name = true;
+	alice = scene_client();
+	lock = scene_holding(scene_renewed(alice));
+	for (unsigned i = 0; i < 300; i++) {
+		alice->groups[0]->missing = 0;
+		replace_sentinel(url, i % 3, (i + 3) % 8);
+		ck_assert_uint_eq(alice->groups[0]->missing, 1);
+		all_forget();
+		sim_run(2 * S);
+		ck_assert_uint_eq(witnesses_of(alice)->total, 3);
+		ck_assert_uint_le(witnesses_of(alice)->count, 6);
+	}
+	ck_assert(sim_held(lock));
+	ck_assert_uint_eq(lock->told[RLK_AT_RISK], 0);
+}
+
+TEST(dead_sentinels_cause_warnings_then_an_outage_that_a_reset_ends)
+{
+	struct sim_url *url = scene_group_new(SIM_SENTINEL, 3, 1);
+
+	url->by_name = true;
+	scene_enter();
+	for (unsigned dead = 0; dead < 3; dead++) {
+		ck_assert_uint_eq(alice->groups[0]->missing, dead);
+		ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+		replace_sentinel(url, 2, 3 + dead);
+	}
+	sim_run(10 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+	all_forget();
+	sim_run(1 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
+TEST(a_witness_that_only_this_client_cannot_reach_causes_a_warning_after_a_while)
+{
+	scene_group(SIM_SENTINEL, 3);
+	scene_cut_off(alice, 2, 3, HOUR);
+	sim_run(5 * S);
+	ck_assert_uint_eq(alice->groups[0]->missing, 0);
+	sim_run(10 * S);
+	ck_assert_uint_eq(alice->groups[0]->missing, 1);
+}
+
+TEST(running_clients_follow_cluster_forget_once_every_remaining_server_has_done_it)
+{
+	scene_group(SIM_CLUSTER, 6);
+	for (unsigned i = 3; i < 6; i++) {
+		the_group->witnesses[i].up = false;
+	}
+	sim_run(10 * S);
+	for (unsigned i = 0; i < 3; i++) {
+		ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+		sim_group_forget(the_group, i);
+		sim_run(1 * S);
+	}
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+	ck_assert_uint_eq(witnesses_of(alice)->count, 3);
+}
+
+TEST(a_foreign_server_at_the_address_of_a_witness_does_not_count)
+{
+	scene_group(SIM_SENTINEL, 5);
+	/* Machine 3 takes the address of machine 4, and the others have not heard of its new ID. */
+	the_group->witnesses[2].up = the_group->witnesses[4].up = false;
+	the_group->witnesses[3].member = the_group->witnesses[4].member;
+	the_group->witnesses[3].member.id[0] = 'x';
+	the_group->witnesses[0].knows[3] = the_group->witnesses[1].knows[3] = false;
+	sim_run(10 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+}
+
+TEST(a_group_of_64_votes_and_one_of_65_does_not)
+{
+	scene_group_new(SIM_CLUSTER, RLK_GROUP_MAX, 1)->count = 1;
+	alice = scene_client();
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+	sim_group_join(the_group, RLK_GROUP_MAX);
+	sim_run(4 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+	bob = scene_client();
+	ck_assert_int_eq(scene_try(bob), REDLOCK_ENOQUORUM);
+	the_group->witnesses[RLK_GROUP_MAX].up = false;
+	all_forget();
+	sim_run(1 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+	ck_assert_int_eq(scene_try(bob), REDLOCK_OK);
+}
+
+TEST(witnesses_for_which_there_is_no_memory_are_still_part_of_the_total)
+{
+	scene_group_new(SIM_CLUSTER, 3, 1)->count = 1;
+	alice = scene_client();
+	alice->fail_percent = 100;
+	sim_run(5 * S);
+	ck_assert_uint_eq(alice->nodes[0].counts.ups, 0);
+	alice->fail_percent = 0;
+	sim_run(1 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
