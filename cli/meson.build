@@ -8,7 +8,7 @@ cli_c_args = ['-D_GNU_SOURCE'] + c_args_warn
 # Everything but main.c, so that tests can link it.
 cli_parts = static_library('cli_parts',
   'admit.c', 'lock.c',
-  'args/args.c', 'args/options.c', 'args/settings.c',
+  'args/args.c', 'args/nodes.c', 'args/options.c', 'args/settings.c',
   'cluster/cluster.c', 'cluster/servers.c',
   'common/clients.c', 'common/explain.c', 'common/inspection.c', 'common/majority.c',
   'common/outcome.c', 'common/progress.c', 'common/session.c', 'common/signals.c',

@@ -10,7 +10,7 @@ redlock_blocking_sources = files(
 # Also compiled into the redlock command.
 redlock_text_sources = files(
   'text/duration.c', 'text/escape.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c',
-  'text/node_list_scan.c', 'text/option_table.c', 'text/percent.c',
+  'text/group_url.c', 'text/node_list_scan.c', 'text/option_table.c', 'text/percent.c',
 )
 # What every platform has, WebAssembly included.
 redlock_sources = redlock_text_sources + files(
@@ -28,7 +28,7 @@ redlock_sources = redlock_text_sources + files(
   'redis/key_type.c', 'redis/recheck.c', 'redis/subscribe.c', 'redis/tls_failure.c',
   'redis/group_errors.c', 'redis/groups.c', 'redis/hash_tag.c', 'redis/testimony.c',
   'redis/witness.c',
-  'redis/url.c', 'redis/warnings.c',
+  'redis/url.c', 'redis/url_group.c', 'redis/url_parts.c', 'redis/warnings.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',

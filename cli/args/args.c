@@ -6,6 +6,7 @@
 #include "args.h"
 
 #include "../../lib/text/escape.h"
+#include "../../lib/text/group_url.h"
 #include "../tool.h"
 
 #include <string.h>
@@ -55,7 +56,14 @@ static int take_option(struct reader *reader, const struct option *option, const
 		}
 		value = reader->argv[reader->at++];
 	}
+	size_t nodes_before = args->nodes.count;
 	const char *wrong = option_set(option, args, value);
+	if (wrong == NULL && args->nodes.count > nodes_before && reader->at < reader->argc &&
+	    nodes_continue_in(&args->nodes, reader->argv[reader->at])) {
+		wrong = args->nodes.unfinished ? RLK_GROUP_URL_TORN
+					       : RLK_GROUP_URL_TORN
+				". If the next argument is the NAME, put '--' before it";
+	}
 	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
 }
 

@@ -169,10 +169,17 @@ bool settings_have(const struct args *args, enum rlk_option_id id);
 /* Where the nodes were named, in words. */
 const char *settings_nodes_from(const struct args *args);
 
-/* Do two URLs lead to one server, as far as the text tells? */
+/* ---- nodes.c --------------------------------------------------------------------------------- */
+
+/* Do two URLs lead to one server or group, as far as the text tells? */
 bool nodes_same(const char *url, const char *other);
-/* The URL of the node that has this index in reports: there, a server of both lists is one node. */
+/* The URL of the entry @index, or NULL. Entries are numbered like credentials files: a server or
+ * group of both lists counts once. */
 char *nodes_url(const struct rlk_node_list *nodes, size_t index);
+/* The entry of the node that has this index in reports, where voters=3 makes three nodes. */
+size_t nodes_entry(const struct rlk_node_list *nodes, size_t node);
+/* Does @word, the argument after a list of nodes, look like the rest of a group's URL? */
+bool nodes_continue_in(const struct rlk_node_list *nodes, const char *word);
 
 /* The file names in the form of redlock_options.credentials_file, to be freed; NULL: no files. */
 char *credentials_names(const struct credentials_files *files);

@@ -3,6 +3,8 @@
  * The options of the client come from lib/text/options.def, and all others from options.def. */
 #include "args.h"
 
+#include "../../lib/text/group_url.h"
+
 #include <redlock/semaphore.h>
 #include <string.h>
 
@@ -76,9 +78,12 @@ void nodes_blot(char *list)
 {
 	char *at = strstr(list, "://");
 	at = at != NULL ? at + 3 : list;
+	const char *parameter = rlk_password_parameter(at);
+	char *rest = at + (parameter != NULL ? (size_t)(parameter - at) : strlen(at));
 	for (char *end = strrchr(at, '@'); end != NULL && at < end; at++) {
 		*at = '*';
 	}
+	memset(rest, '*', strlen(rest));
 }
 
 static const char *add_nodes(const struct option *option, struct args *args, char *value)

@@ -55,29 +55,55 @@ static int check_file(const char *name, struct redlock_error *error)
 					 rlk_path_shown(shown, name), wrong);
 }
 
+/* The three voters of a Cluster count as one, since they have one URL. */
+static unsigned count_urls(const struct rlk_parsed_nodes *given)
+{
+	unsigned i, count = 0;
+
+	for (i = 0; i < given->count; i++) {
+		count += given->urls[i].voter == 0;
+	}
+	return count;
+}
+
+static unsigned first_voter(const struct rlk_parsed_nodes *given, unsigned node)
+{
+	unsigned i = 0;
+
+	while (i < node && !rlk_url_same_group(&given->urls[i], &given->urls[node])) {
+		i++;
+	}
+	return i;
+}
+
 /* Split @names in place into a name for each of the nodes in @given, and check the files. There is
- * one name for all nodes, or one for each. */
+ * one name for all nodes, or one for each URL. */
 static int split(char *names, const struct rlk_parsed_nodes *given, const char **files,
 		 struct redlock_error *error)
 {
-	size_t i, count = count_names(names);
+	size_t count = count_names(names);
+	unsigned i;
 	int status;
 
-	if (count > 1 && count != given->count) {
+	if (count > 1 && count != count_urls(given)) {
 		return rlk_error(error, REDLOCK_EINVAL,
 				 "credentials_file: %zu files for %u nodes: give one for all, or "
-				 "one for each, in the order of the nodes",
-				 count, given->count);
+				 "one for each, in the order of the nodes%s",
+				 count, count_urls(given),
+				 count_urls(given) < given->count ? "; a Cluster has one file"
+								  : "");
 	}
 	status = check_urls(given, error);
 	for (i = 0; status == 0 && i < given->count; i++) {
-		files[i] = names;
-		if (i < count) {
-			names[strcspn(names, "\n")] = '\0';
-			status = check_file(names, error);
-		}
-		if (i + 1 < count) {
-			names += strlen(names) + 1;
+		if (i > 0 && count == 1) {
+			files[i] = files[0];
+		} else if (given->urls[i].voter > 0) {
+			files[i] = files[first_voter(given, i)];
+		} else {
+			files[i] = names;
+			names += strcspn(names, "\n");
+			*names++ = '\0';
+			status = check_file(files[i], error);
 		}
 	}
 	return status;

@@ -1,14 +1,16 @@
 /* nodes.c - the nodes of a client: from the URLs of a program to lists, and back to reports.
  *
  * A program gives an array of URLs; the element "|" ends the old list, and begins the new one. A
- * server that is in both is one node. While a client runs, nodes come and go (core/change.c). So a
- * node keeps its index for as long as it is there, and reports name those that are in a list, in
- * the order of the lists. */
+ * server that is in both is one node, and a URL with voters=3 is three. While a client runs, nodes
+ * come and go (core/change.c). So a node keeps its index for as long as it is there, and reports
+ * name those that are in a list, in the order of the lists. */
 #include "nodes.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "../redis/connect.h"
+#include "../text/group_url.h"
 #include "../text/node_list.h"
 #include "../text/option_table.h"
 #include "../text/secret.h"
@@ -38,12 +40,12 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 
 	if ((given->lists[list] >> index & 1) != 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
-				 RLK_SUBJECT_URL
-				 "%u: same server as node %u (%s); it would vote twice",
-				 number, given->numbers[index], same->address);
+				 RLK_SUBJECT_URL "%u: same %s as node %u (%s); it would vote twice",
+				 number, url->group == RLK_URL_SERVER ? "server" : "group",
+				 given->numbers[index], same->address);
 	}
 	if (same->db != url->db || same->kind != url->kind ||
-	    strcmp(same->hosts, url->hosts) != 0) {
+	    strcasecmp(same->hosts, url->hosts) != 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
 				 RLK_SUBJECT_URL "%u: %s is in both lists, but with different URLs",
 				 number, same->address);
@@ -51,22 +53,70 @@ static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, uns
 	return 0;
 }
 
-/* @number: of the URL; the "|" does not count. */
-static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, unsigned number,
-	       unsigned voter, struct redlock_error *error)
+static bool is_member(const struct rlk_url *server, const struct rlk_url *group)
 {
-	struct rlk_url *url;
-	const char *bad;
-	unsigned index;
+	return server->group == RLK_URL_SERVER &&
+	       rlk_url_lists_host(group, server->host, server->port);
+}
+
+/* Checks @url against the earlier URLs of its list. This finds what the text shows; core/overlap.c
+ * finds the rest once the servers have answered. */
+static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
+			   const struct rlk_url *url, unsigned number, struct redlock_error *error)
+{
+	unsigned i;
+
+	for (i = 0; i < given->count; i++) {
+		const struct rlk_url *other = &given->urls[i];
+
+		if ((given->lists[list] >> i & 1) == 0) {
+			continue;
+		}
+		if (url->voters > 1 || other->voter > 0) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 RLK_SUBJECT_URL
+					 "%u: a URL with voters=3 must stand alone in its list, "
+					 "because its shards are not independent servers",
+					 number);
+		}
+		if (is_member(url, other) || is_member(other, url)) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 RLK_SUBJECT_URL
+					 "%u: a group and its own member are both listed (see node "
+					 "%u), so it would vote twice: keep only the group",
+					 number, given->numbers[i]);
+		}
+	}
+	return 0;
+}
+
+static int add_node(struct rlk_parsed_nodes *given, unsigned list, const struct rlk_url *url,
+		    unsigned number, struct redlock_error *error)
+{
+	unsigned index = find(given, url);
 	int status = 0;
 
 	if (given->count == REDLOCK_NODES_MAX) {
-		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs",
-				 REDLOCK_NODES_MAX);
+		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs%s",
+				 REDLOCK_NODES_MAX,
+				 url->voters > 1 ? "; voters=3 counts as three" : "");
 	}
-	url = &given->urls[given->count];
-	bad = text == NULL ? "missing" : rlk_url_parse(url, text);
-	bad = bad != NULL ? bad : rlk_hash_tag_check(url, given->key_format);
+	if (index < given->count) {
+		status = refuse_again(given, list, index, url, number, error);
+	} else {
+		given->urls[given->count++] = *url;
+	}
+	given->lists[list] |= UINT32_C(1) << index;
+	given->numbers[index] = (uint8_t)number;
+	return status;
+}
+
+static int parse(struct rlk_url *url, const char *text, const char *key_format, unsigned number,
+		 struct redlock_error *error)
+{
+	const char *bad = text == NULL ? "missing" : rlk_url_parse(url, text);
+
+	bad = bad != NULL ? bad : rlk_hash_tag_check(url, key_format);
 	if (bad != NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%u: %s", number, bad);
 	}
@@ -74,20 +124,35 @@ static int add(struct rlk_parsed_nodes *given, unsigned list, const char *text, 
 		return rlk_error(error, REDLOCK_EUNSUPPORTED,
 				 RLK_SUBJECT_URL "%u: " RLK_TLS_MISSING, number);
 	}
-	if (voter > 0) {
-		rlk_url_set_voter(url, voter);
+	return 0;
+}
+
+/* @number: of the URL; the "|" does not count. */
+static int add_url(struct rlk_parsed_nodes *given, unsigned list, const char *text, unsigned number,
+		   struct redlock_error *error)
+{
+	struct rlk_url url = {0};
+	int status = parse(&url, text, given->key_format, number, error);
+
+	if (status == 0) {
+		status = check_neighbors(given, list, &url, number, error);
 	}
-	index = find(given, url);
-	if (index < given->count) {
-		status = refuse_again(given, list, index, url, number, error);
-	} else {
-		given->count++;
+	if (status == 0) {
+		status = add_node(given, list, &url, number, error);
 	}
-	given->lists[list] |= UINT32_C(1) << index;
-	given->numbers[index] = (uint8_t)number;
-	return status == 0 && voter + 1 < url->voters
-		       ? add(given, list, text, number, voter + 1, error)
-		       : status;
+	while (status == 0 && url.voter + 1 < url.voters) {
+		rlk_url_set_voter(&url, url.voter + 1);
+		status = add_node(given, list, &url, number, error);
+	}
+	rlk_url_wipe(&url);
+	return status;
+}
+
+/* Programs split lists at commas, and the first piece of a group's URL may be valid by itself. */
+static bool is_torn(const char *url, const char *next)
+{
+	return url != NULL && next != NULL && rlk_group_scheme(url) > 0 &&
+	       strstr(next, "://") == NULL && !rlk_node_list_is_bar(next);
 }
 
 static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, size_t url_count,
@@ -98,8 +163,12 @@ static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, s
 	size_t i;
 
 	for (i = 0; i < url_count && status == 0; i++) {
+		if (i + 1 < url_count && is_torn(urls[i], urls[i + 1])) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 RLK_SUBJECT_URL "%u: " RLK_GROUP_URL_TORN, number + 1);
+		}
 		if (urls[i] == NULL || !rlk_node_list_is_bar(urls[i])) {
-			status = add(given, list, urls[i], ++number, 0, error);
+			status = add_url(given, list, urls[i], ++number, error);
 		} else if (++list == RLK_LISTS_MAX) {
 			return rlk_error(error, REDLOCK_EINVAL,
 					 "expected two lists of nodes at most: old | new");

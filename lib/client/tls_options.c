@@ -36,7 +36,8 @@ static bool sends_password(const struct redlock_client *client,
 	unsigned i;
 
 	for (i = 0; i < given->count; i++) {
-		sends |= given->urls[i].password[0] != '\0';
+		sends |= given->urls[i].password[0] != '\0' ||
+			 given->urls[i].sentinel_password[0] != '\0';
 	}
 	return sends;
 }

@@ -17,6 +17,7 @@
 #include "../redis/url.h"
 #include "../text/escape.h"
 #include "../text/file.h"
+#include "../text/group_url.h"
 #include "../text/secret.h"
 #include "../text/status.h"
 #include "environment.h"
@@ -91,7 +92,8 @@ static bool has_password(const struct rlk_node_list *nodes)
 	size_t i;
 
 	for (i = 0; i < nodes->count; i++) {
-		if (strchr(nodes->urls[i], '@') != NULL) {
+		if (strchr(nodes->urls[i], '@') != NULL ||
+		    rlk_password_parameter(nodes->urls[i]) != NULL) {
 			return true;
 		}
 	}

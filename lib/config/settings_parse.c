@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "../text/file.h"
+#include "../text/group_url.h"
 #include "../text/secret.h"
 #include "settings.h"
 
@@ -412,11 +413,27 @@ static bool read_setting(struct reader *reader, struct line *line)
 	return wrong == NULL || complain(reader, setting_name(which), wrong);
 }
 
+/* Is the line the rest of a group's URL? There, "host:port" looks like a setting. */
+static bool continues_group(const struct reader *reader, enum line_kind kind)
+{
+	const struct rlk_node_list *nodes = &reader->settings->nodes;
+
+	return reader->in_list && rlk_node_list_ends_in_group(nodes) &&
+	       (kind == LINE_OTHER || (kind == LINE_SETTING && nodes->unfinished));
+}
+
 static bool read_line(struct reader *reader, char *text)
 {
-	struct line line;
+	struct line line = {0};
+	enum line_kind kind = split_line(&line, text);
 
-	switch (split_line(&line, text)) {
+	if (continues_group(reader, kind)) {
+		return complain(reader, "",
+				reader->settings->nodes.unfinished
+					? RLK_GROUP_URL_TORN
+					: "expected NAME = VALUE, or else " RLK_GROUP_URL_TORN);
+	}
+	switch (kind) {
 	case LINE_EMPTY:
 		return true;
 	case LINE_SETTING:

@@ -98,13 +98,24 @@ static void ask_for_tag_shard(struct rlk_link *link)
 	rlk_link_ask(link, on_tag_shard, 2, (const char *[]){"PTTL", key}, NULL);
 }
 
+static void exclude_sentinel(struct rlk_link *link)
+{
+	const struct rlk_url *url = &link->url;
+	bool fits = url->group == RLK_URL_SERVER && url->kind != RLK_URL_UNIX &&
+		    strlen(url->address) < RLK_NODE_ERROR_MAX / 2;
+
+	rlk_node_error_set(
+		&link->login.excluded, REDLOCK_NODE_ERROR_SENTINEL,
+		RLK_PHRASE_SENTINEL ", which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME",
+		url->kind == RLK_URL_TLS ? "rediss" : "redis", fits ? url->address : "HOST");
+}
+
 static void enrol(struct rlk_link *link)
 {
 	struct rlk_login *login = &link->login;
 
 	if (rlk_server_info_is_sentinel(link)) {
-		rlk_node_error_set(&login->excluded, REDLOCK_NODE_ERROR_SENTINEL,
-				   RLK_PHRASE_SENTINEL ", which keeps no locks");
+		exclude_sentinel(link);
 	} else if (login->no_select.code != REDLOCK_NODE_ERROR_NONE) {
 		rlk_link_fail(link, login->no_select.code, login->no_select.text);
 		return;

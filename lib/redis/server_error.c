@@ -1,7 +1,7 @@
 /* server_error.c - makes a server's error fit for users, and gives it its code.
  *
  * Secrets are removed, and the missing ACL right is put in front. The errors of a Redis Cluster
- * name the shard and the key format to use. */
+ * name the URL to use. */
 #define _GNU_SOURCE /* memmem */
 #include "server_error.h"
 
@@ -336,6 +336,32 @@ static enum redlock_node_error name_shard(const struct rlk_link *link, char *tex
 	return code;
 }
 
+/* Append the Cluster's URL to the @text of a slot error. With long host names, it replaces the
+ * shard that name_shard() has named for @code. */
+static void name_cluster_url(const struct rlk_link *link, char *text, size_t size,
+			     const char *reply, enum redlock_node_error code)
+{
+	const char *error = slot_error(reply);
+	char advice[RLK_SHOWN_ADDRESS_MAX + 32], words[RLK_NODE_ERROR_MAX];
+
+	if (error == NULL || link->url.group != RLK_URL_SERVER || link->url.kind == RLK_URL_UNIX) {
+		return;
+	}
+	snprintf(advice, sizeof advice, "; use %s+cluster://%s",
+		 link->url.kind == RLK_URL_TLS ? "rediss" : "redis", link->url.address);
+	if (code != REDLOCK_NODE_ERROR_NONE && strlen(text) + strlen(advice) >= size) {
+		snprintf(words, sizeof words, "%s: %s", error,
+			 code == REDLOCK_NODE_ERROR_NO_HASH_TAG ? RLK_PHRASE_NO_HASH_TAG
+								: RLK_PHRASE_WRONG_SHARD
+				 " belongs to another shard");
+	} else {
+		snprintf(words, sizeof words, "%s", text);
+	}
+	if (strlen(words) + strlen(advice) < size) {
+		stpcpy(stpcpy(text, words), advice);
+	}
+}
+
 /* ---- Errors ---------------------------------------------------------------------------------- */
 
 static void note_right(struct rlk_link *link, char right[RLK_RIGHTS_MAX], const redisReply *reply,
@@ -383,6 +409,7 @@ static void describe(struct rlk_link *link, struct rlk_node_error *out, const re
 	if (shard != REDLOCK_NODE_ERROR_NONE) {
 		out->code = shard;
 	}
+	name_cluster_url(link, out->text + len, sizeof out->text - len, error, shard);
 }
 
 void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,

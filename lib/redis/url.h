@@ -41,6 +41,8 @@ const char *rlk_url_parse(struct rlk_url *url, const char *text);
 bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b);
 /* Do they name one group, as far as the text tells? */
 bool rlk_url_same_group(const struct rlk_url *a, const struct rlk_url *b);
+/* Is this address among the hosts in the URL of a group? */
+bool rlk_url_lists_host(const struct rlk_url *url, const char *host, unsigned port);
 /* Makes the URL of a group that of its node number @voter, counted from 0. */
 void rlk_url_set_voter(struct rlk_url *url, unsigned voter);
 /* Reads the next witness from *@at, which starts at url->hosts. Returns false after the last. */

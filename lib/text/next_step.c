@@ -4,6 +4,10 @@
 #include "next_step.h"
 
 #define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
+#define USE_CLUSTER                                                                                \
+	"give all clients one redis+cluster:// URL in place of the Cluster's servers; see "        \
+	"docs/deployments.md"
+#define USE_MASTER "list its master instead, or use a redis+sentinel:// or redis+cluster:// URL"
 
 /* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
 #define ONCE                                                                                       \
@@ -58,15 +62,16 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_NO_COMMAND] = "enable this command on the server: rename-command or "
 					  "your provider may have disabled it",
 	[REDLOCK_NODE_ERROR_NO_DATABASE] = "correct the database number at the end of its URL",
-	[REDLOCK_NODE_ERROR_REPLICA] = "list its master instead",
-	[REDLOCK_NODE_ERROR_READONLY] = "it is a replica: list its master instead",
+	[REDLOCK_NODE_ERROR_REPLICA] = USE_MASTER,
+	[REDLOCK_NODE_ERROR_READONLY] = "it is a replica: " USE_MASTER,
 	[REDLOCK_NODE_ERROR_NOT_MASTER] =
 		"list a master that shares no data with other servers instead",
 	[REDLOCK_NODE_ERROR_SENTINEL] =
-		"list independent masters instead, such as a separate Redis server "
-		"on each Sentinel machine; see docs/deployments.md",
+		"list at least three Sentinels and the name of their master in one "
+		"redis+sentinel:// URL; see docs/deployments.md",
 	[REDLOCK_NODE_ERROR_GARNET] = "use Redis or Valkey",
-	[REDLOCK_NODE_ERROR_DUPLICATE] = "list each server once",
+	[REDLOCK_NODE_ERROR_DUPLICATE] =
+		"list each server once, either by itself or through its group",
 	[REDLOCK_NODE_ERROR_UNSEEN_FAILOVER] = REACH_DIRECTLY ", or accept unseen failovers",
 	[REDLOCK_NODE_ERROR_NO_RUN_ID] = REACH_DIRECTLY,
 	[REDLOCK_NODE_ERROR_SCRIPT_INFO] =
@@ -81,17 +86,13 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_NOREPLICAS] =
 		"it refuses writes without its replicas: bring them back or, if it never fails "
 		"over to one, run CONFIG SET min-replicas-to-write 0",
-	[REDLOCK_NODE_ERROR_CLUSTER] = "use a standalone server, with cluster-enabled no",
+	[REDLOCK_NODE_ERROR_CLUSTER] =
+		"check the Cluster with 'redis-cli --cluster check', and " USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_CLUSTER_DB] = "leave the database number out of its URL",
-	[REDLOCK_NODE_ERROR_CROSSSLOT] = "give all clients the key format '{redlock}%s'",
-	[REDLOCK_NODE_ERROR_MOVED] = "give all clients a key format with a hash tag, such as "
-				     "'{redlock}%s', and then list "
-				     "only the shard that MOVED names; see docs/deployments.md",
-	[REDLOCK_NODE_ERROR_WRONG_SHARD] = "list only that shard of the cluster, and keep the key "
-					   "format; see docs/deployments.md",
-	[REDLOCK_NODE_ERROR_NO_HASH_TAG] =
-		"list only that shard of the cluster, and give all clients "
-		"the key format '{redlock}%s'; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_CROSSSLOT] = USE_CLUSTER,
+	[REDLOCK_NODE_ERROR_MOVED] = USE_CLUSTER,
+	[REDLOCK_NODE_ERROR_WRONG_SHARD] = USE_CLUSTER,
+	[REDLOCK_NODE_ERROR_NO_HASH_TAG] = USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_GUARD_NEW] = ONCE MAY_HAVE_LOST SHORTEN ADMIT,
 	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = ONCE
 	"a server that has just started looks like one that crashed and lost its locks" SHORTEN

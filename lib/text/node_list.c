@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "group_url.h"
 #include "option_table.h"
 #include "secret.h"
 
@@ -62,7 +63,13 @@ static bool may_be_password(const char *url, const char *host, size_t length)
 
 bool rlk_hide_password(char *shown, size_t size, const char *url)
 {
-	size_t scheme = strspn(url, LETTERS "+");
+	size_t scheme = rlk_group_scheme(url);
+	if (scheme > 0) {
+		/* If it was torn before its '@', the credentials look like hosts. */
+		snprintf(shown, size, "%.*s://***", (int)scheme, url);
+		return true;
+	}
+	scheme = strspn(url, LETTERS);
 	scheme = strncmp(url + scheme, "://", 3) == 0 ? scheme + 3 : 0;
 	const char *at = strrchr(url + scheme, '@');
 	const char *host = at != NULL ? at + 1 : url + scheme;
@@ -127,12 +134,17 @@ static bool has_two_hosts(const char *url)
 	const char *host = strrchr(place, '@');
 	host = host != NULL ? host + 1 : place;
 	host += strcspn(host, ",|/");
-	return (*host == ',' && memchr(url, '+', (size_t)(place - url)) == NULL) || *host == '|';
+	return *host == ',' || *host == '|';
 }
 
 bool rlk_node_list_is_bar(const char *url)
 {
 	return strcmp(url, RLK_NODE_LIST_BAR) == 0;
+}
+
+bool rlk_node_list_ends_in_group(const struct rlk_node_list *list)
+{
+	return list->count > 0 && rlk_group_scheme(list->urls[list->count - 1]) > 0;
 }
 
 /* Where the '|' is; list->count: there is none. */
@@ -151,6 +163,7 @@ static const char *store(struct reader *reader, char *url)
 	if (url == NULL) {
 		return strerror(ENOMEM);
 	}
+	list->unfinished = false;
 	list->lines[list->count] = reader->line;
 	list->urls[list->count++] = url;
 	return NULL;
@@ -168,10 +181,35 @@ static const char *add_bar(struct reader *reader)
 	return store(reader, strdup(RLK_NODE_LIST_BAR));
 }
 
+static const char *refuse_word(struct reader *reader, const char *word)
+{
+	const char *advice = rlk_advice_for_parameter(word);
+	char shown[RLK_SHOWN_MAX];
+	if (advice != NULL) {
+		return complain(reader, "%s", advice);
+	}
+	return rlk_hide_password(shown, sizeof shown, word)
+		       ? complain(reader, "'%s' is not a URL: expected redis://HOST:PORT", shown)
+		       : complain(reader, "expected a URL: redis://HOST:PORT");
+}
+
+/* Checks only that @url is one whole entry. The client parses it. */
+static const char *check_url(struct reader *reader, const char *url)
+{
+	if (rlk_node_list_ends_in_group(reader->list) && !rlk_starts_url(url)) {
+		return complain(reader, RLK_GROUP_URL_TORN);
+	}
+	if (strstr(url, "://") == NULL) {
+		return refuse_word(reader, url);
+	}
+	return rlk_group_scheme(url) == 0 && has_two_hosts(url)
+		       ? complain(reader, "%s", rlk_advice_for_hosts(url))
+		       : NULL;
+}
+
 static const char *add_url(struct reader *reader, const char *text, size_t length)
 {
-	const struct rlk_node_list *list = reader->list;
-	char shown[RLK_SHOWN_MAX];
+	struct rlk_node_list *list = reader->list;
 	if (list->count - (find_bar(list) < list->count) == REDLOCK_NODES_MAX) {
 		return complain(reader, "too many nodes: 32 at most");
 	}
@@ -180,18 +218,16 @@ static const char *add_url(struct reader *reader, const char *text, size_t lengt
 		return strerror(ENOMEM);
 	}
 	unescape(url);
-	if (strstr(url, "://") == NULL) {
-		bool told = rlk_hide_password(shown, sizeof shown, url);
+	const char *wrong = check_url(reader, url);
+	if (wrong != NULL) {
+		rlk_wipe(url, length);
 		free(url);
-		return told ? complain(reader, "'%s' is not a URL: expected redis://HOST:PORT",
-				       shown)
-			    : complain(reader, "expected a URL: redis://HOST:PORT");
+		return wrong;
 	}
-	if (has_two_hosts(url)) {
-		free(url);
-		return complain(reader, "expected redis:// in front of each node");
-	}
-	return store(reader, url);
+	wrong = store(reader, url);
+	list->unfinished =
+		text[length + strspn(text + length, " \t")] == ',' && rlk_group_url_is_open(url);
+	return wrong;
 }
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
@@ -280,6 +316,8 @@ static const char *add_line(struct reader *reader, const char *line)
 			return complain(reader, "a second list of nodes begins here: keep one");
 		}
 		reader->named = true;
+	} else if (is_other(line) && reader->list->unfinished) {
+		return complain(reader, RLK_GROUP_URL_TORN);
 	} else if (is_other(line)) {
 		return reader->list->alone ? complain(reader, "expected only URLs") : NULL;
 	}
@@ -332,11 +370,12 @@ const char *rlk_node_list_end(struct rlk_node_list *list)
 {
 	struct reader reader = {.list = list};
 
-	if (list->count == 0 || !rlk_node_list_is_bar(list->urls[list->count - 1])) {
+	if (list->count == 0 ||
+	    (!list->unfinished && !rlk_node_list_is_bar(list->urls[list->count - 1]))) {
 		return NULL;
 	}
 	reader.line = list->lines[list->count - 1];
-	return complain(&reader, BOTH_SIDES);
+	return complain(&reader, list->unfinished ? RLK_GROUP_URL_TORN : BOTH_SIDES);
 }
 
 /* The place of the node of that number, which counts from 1; list->count: there is none. */
@@ -350,7 +389,7 @@ static size_t find_node(const struct rlk_node_list *list, size_t number)
 void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal, char *text,
 			   size_t size)
 {
-	char url[RLK_SHOWN_MAX];
+	char url[RLK_SHOWN_MAX] = "***";
 	char line[32] = "";
 	size_t number = 0;
 	int length = 0;
@@ -364,7 +403,10 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 	if (list->lines[at] > 0) {
 		snprintf(line, sizeof line, "line %u: ", list->lines[at]);
 	}
-	rlk_hide_password(url, sizeof url, list->urls[at]);
+	/* What follows a password may be the rest of it. */
+	if (at == 0 || rlk_password_parameter(list->urls[at - 1]) == NULL) {
+		rlk_hide_password(url, sizeof url, list->urls[at]);
+	}
 	snprintf(text, size, "%s%s%s" RLK_SUBJECT_URL "%zu (%s):%s", source,
 		 source[0] != '\0' ? ": " : "", line, number, url, refusal + length);
 }
@@ -376,6 +418,7 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 		free(list->urls[i]);
 	}
 	list->count = 0;
+	list->unfinished = false;
 }
 
 /* ---- Files ----------------------------------------------------------------------------------- */

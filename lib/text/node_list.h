@@ -15,6 +15,7 @@ struct rlk_node_list {
 	size_t count;
 	const char *source; /* A file or variable that has the list, or NULL. */
 	bool alone;	    /* Lines about other things are errors, and are not skipped. */
+	bool unfinished;    /* The last URL is a group's, and the comma after it may be its own. */
 	char wrong[256];    /* Room for the error texts that have a number or a name in them. */
 };
 
@@ -28,10 +29,12 @@ const char *rlk_node_list_add(struct rlk_node_list *list, const char *text);
 const char *rlk_node_list_read(struct rlk_node_list *list, const char *path);
 /* Like rlk_node_list_add(), from a single line that has only URLs. */
 const char *rlk_node_list_add_urls(struct rlk_node_list *list, const char *line);
-/* Once all is added: NULL, or what is wrong with a '|' that nothing follows. */
+/* Once all is added: NULL, or what is wrong with a '|' or a group's comma that nothing follows. */
 const char *rlk_node_list_end(struct rlk_node_list *list);
 
 bool rlk_node_list_is_bar(const char *url);
+/* Is the last entry the URL of a Sentinel group or a Cluster? */
+bool rlk_node_list_ends_in_group(const struct rlk_node_list *list);
 
 /* Add to a @refusal that begins with "URL of node 3" where that URL stands, and the URL without
  * what may be a password. The '|' has no number. Any other text is copied. */

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "group_url.h"
+
 /* What stands between two URLs, but for blanks and quotes. */
 #define BETWEEN ",;\\()[]{}"
 
@@ -44,7 +46,10 @@ size_t rlk_quote_at(const char *at)
 
 bool rlk_starts_url(const char *text)
 {
-	size_t scheme = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+");
+	size_t scheme = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
+	if (rlk_group_scheme(text) > 0) {
+		return true;
+	}
 	return scheme > 0 &&
 	       (strncmp(text + scheme, "://", 3) == 0 || strncmp(text + scheme, ":\\/\\/", 5) == 0);
 }

@@ -19,6 +19,8 @@ Nodes = Union[str, Sequence[str], None]
 
 URL_FORM = 'pass the servers as URLs, as in ["redis://:PASSWORD@HOST:6379", "redis://..."]'
 
+_TLS_SCHEMES = (b"rediss://", b"valkeys://", b"rediss+sentinel://", b"rediss+cluster://")
+
 _DEFAULTS = lib.Options()
 lib.options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))
 
@@ -113,7 +115,7 @@ class Setup(NamedTuple):
     source: bytes = b""  # The settings file, if the URLs came from one that can be read again.
 
     def open(self, callbacks: Callbacks) -> OpenClient:
-        if any(url.lower().startswith((b"rediss://", b"valkeys://")) for url in self.urls):
+        if any(url.lower().startswith(_TLS_SCHEMES) for url in self.urls):
             lib.load_pythons_openssl()
         return OpenClient(self.urls, self.options, callbacks)
 

@@ -21,6 +21,44 @@ TEST(numbers_are_whole_and_bounded)
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
 
+TEST(the_password_of_the_sentinels_is_blotted_out)
+{
+	char plain[] = "redis+sentinel://a,b,c/m?sentinel_password=one,two";
+	char with_at[] = "redis+sentinel://a,b,c/m?sentinel_password=one@two";
+	nodes_blot(plain);
+	nodes_blot(with_at);
+	ck_assert_str_eq(plain, "redis+sentinel://a,b,c/m?sentinel_password=*******");
+	ck_assert(strstr(with_at, "one") == NULL && strstr(with_at, "two") == NULL);
+}
+
+TEST(groups_are_the_same_if_they_share_a_host_and_the_name)
+{
+	const char *group = "redis+sentinel://:p@a,b,c/m?sentinel_password=p@q";
+	ck_assert(nodes_same(group, "redis+sentinel://d,C:26379,e/m/1"));
+	ck_assert(!nodes_same(group, "redis+sentinel://a,b,c/n"));
+	ck_assert(!nodes_same(group, "redis+sentinel://d,e,f/m?sentinel_password=p@q"));
+	ck_assert(nodes_same("redis+cluster://a/0", "redis+cluster://a:6379?voters=3"));
+	ck_assert(!nodes_same("redis+cluster://a", "redis://a"));
+}
+
+TEST(three_voters_belong_to_one_entry)
+{
+	static const char *const lists[][2] = {
+		{"redis+cluster://a?voters=3 | redis://a", "0001"},
+		{"redis+cluster://a redis://b | redis+cluster://a?voters=3", "0100"},
+		{"redis://a | redis+cluster://a?voters=3", "0111"},
+	};
+	for (size_t i = 0; i < COUNT(lists); i++) {
+		struct rlk_node_list nodes = {0};
+		ck_assert_ptr_null(rlk_node_list_add(&nodes, lists[i][0]));
+		for (size_t node = 0; node < 4; node++) {
+			ck_assert_uint_eq(nodes_entry(&nodes, node),
+					  (size_t)(lists[i][1][node] - '0'));
+		}
+		rlk_node_list_clear(&nodes);
+	}
+}
+
 TEST(passwords_are_blotted_out)
 {
 	char one[] = "redis://u:secret@host:1";

@@ -13,8 +13,7 @@ from processes import PATIENCE_S, redlock, start, until
 from servers import Sentinel, Server
 
 RUN = "run -n --no-restart-guard"
-ADVICE = re.compile(
-    r"the key format '(\S+)' belongs to the shard (\S+)(?: \(|\. Next: )list only that shard")
+ADVICE = re.compile(r"the key format '(\S+)' belongs to the shard (\S+); use redis\+cluster://")
 # {redlock} is on the first shard. The key of the log-in and the lock "c" are on the second one.
 SLOTS = [range(0, 5461), range(5461, 10923), range(10923, 16384)]
 
@@ -48,7 +47,7 @@ def test_the_first_error_names_the_shard_and_the_key_format(shards: list[Server]
     for tool in tools:
         assert tool.wait().code == 69
         assert set(ADVICE.findall(tool.err)) == {("{redlock}%s", shards[0].address)}
-        assert "give all clients the key format '{redlock}%s'" in tool.err
+        assert "give all clients one redis+cluster:// URL" in tool.err
 
 
 def test_the_advice_leads_to_every_kind_of_lock(shards: list[Server]) -> None:
@@ -56,6 +55,40 @@ def test_the_advice_leads_to_every_kind_of_lock(shards: list[Server]) -> None:
     for lock in ("job", "--fence job", "--also a{1} b{2}", "--shared job", "--permits 2 job"):
         result = redlock(f"{RUN} --node redis://{shard} --key-format {key_format} {lock} true")
         assert (result.code, result.err) == (0, "")
+
+
+@pytest.mark.parametrize("lock", ["job", "--key-format {app}%s job", "--also c a"])
+def test_the_url_in_the_error_works(shards: list[Server], lock: str) -> None:
+    listed = shards[1 if "--also" in lock else 2]
+    said = redlock(f"{RUN} --node {listed.url} {lock} true").err
+    url = f"redis+cluster://{listed.address}"
+    assert f"use {url}" in said
+    assert redlock(f"{RUN} --node {url} {lock} true").code == 0
+
+
+@pytest.mark.parametrize(
+    "torn",
+    [
+        "cluster://127.0.0.1:1, sesame",
+        "cluster://127.0.0.1:1 ,sesame",
+        "cluster://127.0.0.1:1 127.0.0.2:2",
+        "cluster://127.0.0.1:1 ?voters=3",
+        "cluster://127.0.0.1:1 --node sesame:2",
+        "cluster://localhost:1 sesame@127.0.0.1:1",
+        "cluster://:open sesame@localhost",
+        "sentinel://127.0.0.1:1 sesame:2 sesame:3/main",
+        "sentinel://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/m?sentinel_password=open, --sesame",
+    ],
+)
+def test_a_url_that_the_shell_has_split_is_refused_and_not_shown(torn: str) -> None:
+    result = redlock(f"{RUN} --node redis+{torn} job true")
+    assert result.code == 64 and "without spaces" in result.err
+    assert not re.search("open|sesame|127|localhost", result.out + result.err)
+
+
+@pytest.mark.parametrize("name", ["order:7000", "me@example.com", "-- 127.0.0.2:2"])
+def test_a_name_may_resemble_a_host(shards: list[Server], name: str) -> None:
+    assert redlock(f"{RUN} --node redis+cluster://{shards[0].address} {name} true").code == 0
 
 
 def test_a_hash_tag_of_the_user_is_kept(shards: list[Server]) -> None:
@@ -108,8 +141,13 @@ def test_the_shard_is_shown_as_in_a_url(named: str, shown: str) -> None:
 )
 def test_what_is_no_address_is_not_recommended(named: str) -> None:
     said = redirected(f"MOVED 1 {named}")
-    assert "MOVED 1 " in said and "belongs to" not in said and "'{redlock}%s'" in said
+    assert "MOVED 1 " in said and "belongs to" not in said and "redis+cluster://" in said
     assert "\033" not in said
+
+
+def test_the_url_to_use_takes_precedence_over_a_long_shard() -> None:
+    said = redirected(f"MOVED 1 {'a' * 100}:7000")
+    assert "another shard; use redis+cluster://127.0.0.1:" in said
 
 
 def test_a_password_in_the_address_is_hidden_and_does_not_change_the_advice() -> None:
@@ -155,7 +193,7 @@ def test_a_sentinel_is_recognised(
         result = redlock(line)
         said = result.out + result.err
         assert result.code == 69
-        assert re.search(r"a Sentinel, which keeps no locks( \(|\. Next: )list independent", said)
+        assert f"use redis+sentinel://{sentinels[kind].address},HOST,HOST/NAME" in said
         assert "unknown command" not in said
 
 

@@ -35,6 +35,28 @@ static bool is_shown_safely(const char *text)
 
 #define REQUIRE_ENDED(field) REQUIRE(memchr((field), '\0', sizeof(field)) != NULL)
 
+static void check_group(const struct rlk_url *url)
+{
+	const char *at = url->hosts;
+	struct rlk_address each;
+	unsigned count = 0;
+
+	REQUIRE_ENDED(url->hosts);
+	REQUIRE_ENDED(url->name);
+	REQUIRE_ENDED(url->sentinel_user);
+	REQUIRE_ENDED(url->sentinel_password);
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		REQUIRE(each.port > 0 && is_shown_safely(each.host));
+		count++;
+	}
+	REQUIRE(*at == '\0' && count >= 1 && count <= RLK_GROUP_MAX);
+	if (url->group == RLK_URL_SENTINEL) {
+		REQUIRE(count >= 3 && url->name[0] != '\0' && url->voters == 1);
+	} else {
+		REQUIRE(url->db == 0 && (url->voters == 1 || url->voters == 3));
+	}
+}
+
 static void check_fields(const struct rlk_url *url)
 {
 	char port[16];
@@ -57,6 +79,10 @@ static void check_fields(const struct rlk_url *url)
 	REQUIRE(url->kind == RLK_URL_TCP || url->kind == RLK_URL_TLS);
 	REQUIRE(url->host[0] != '\0' && url->path[0] == '\0');
 	REQUIRE(url->port >= 1 && url->port <= 65535);
+	if (url->group != RLK_URL_SERVER) {
+		check_group(url);
+		return;
+	}
 	snprintf(port, sizeof port, ":%u", url->port);
 	REQUIRE(strlen(url->address) > strlen(port));
 	REQUIRE(strcmp(url->address + strlen(url->address) - strlen(port), port) == 0);
@@ -72,16 +98,43 @@ static void encode(FILE *out, const char *text)
 	}
 }
 
+static void write_group(const struct rlk_url *url, FILE *out)
+{
+	const char *at = url->hosts;
+	struct rlk_address each;
+
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		fputs("[", out);
+		encode(out, each.host);
+		fprintf(out, "]:%u%c", each.port, *at != '\0' ? ',' : '/');
+	}
+	if (url->group == RLK_URL_CLUSTER) {
+		fprintf(out, "?voters=%u", url->voters);
+		return;
+	}
+	encode(out, url->name);
+	fprintf(out, "/%u%s", url->db,
+		url->sentinel_password[0] != '\0' ? "?sentinel_password=" : "");
+	encode(out, url->sentinel_password);
+	fputs(url->sentinel_user[0] != '\0' ? "&sentinel_username=" : "", out);
+	encode(out, url->sentinel_user);
+}
+
 static void write_out(const struct rlk_url *url, FILE *out)
 {
-	static const char *const schemes[] = {"redis://", "rediss://", "unix://"};
+	static const char *const schemes[] = {"redis", "rediss", "unix"};
+	static const char *const groups[] = {"", "+sentinel", "+cluster"};
 
-	fputs(schemes[url->kind], out);
+	fprintf(out, "%s%s://", schemes[url->kind], groups[url->group]);
 	if (url->password[0] != '\0') {
 		encode(out, url->user);
 		fputs(":", out);
 		encode(out, url->password);
 		fputs("@", out);
+	}
+	if (url->group != RLK_URL_SERVER) {
+		write_group(url, out);
+		return;
 	}
 	fputs(url->kind == RLK_URL_UNIX ? "/" : "[", out);
 	encode(out, url->kind == RLK_URL_UNIX ? url->path + 1 : url->host);
@@ -94,7 +147,7 @@ static void write_out(const struct rlk_url *url, FILE *out)
 
 static void check_again(const struct rlk_url *url)
 {
-	static char text[3 * (RLK_HOST_MAX + RLK_PATH_MAX + 2 * RLK_SECRET_MAX) + 64];
+	static char text[3 * sizeof *url];
 	FILE *out = fmemopen(text, sizeof text, "w");
 	struct rlk_url again;
 
@@ -129,9 +182,9 @@ static const char *find_secret(const char *text)
 }
 
 /* The same with a mark in the password: wherever the mark turns up, a password would. */
-static void check_secret(const char *text)
+static void check_secret(const char *text, const char *secret)
 {
-	const char *secret = find_secret(text), *bad;
+	const char *bad;
 	struct rlk_url url;
 	char *marked;
 
@@ -153,7 +206,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
 	char *text = malloc(size + 1);
 	struct rlk_url url;
-	const char *bad;
+	const char *bad, *parameter;
 
 	REQUIRE(text != NULL);
 	memcpy(text, bytes, size);
@@ -166,7 +219,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 		REQUIRE(strchr(bad, ':') != NULL); /* It names the part. */
 		REQUIRE(url.user[0] == '\0' && url.password[0] == '\0');
 	}
-	check_secret(text);
+	check_secret(text, find_secret(text));
+	parameter = strstr(text, "?sentinel_password=");
+	check_secret(text, parameter != NULL ? strchr(parameter, '=') + 1 : NULL);
 	free(text);
 	return 0;
 }

@@ -1,5 +1,6 @@
 # One part of lib/ each, without I/O.
 foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'escape', 'fork_gate',
+    'group_url',
     'history', 'identity', 'idna', 'inbox', 'inbox_slots', 'lists', 'mismatch_rules', 'node_slots',
     'nodes_read', 'options', 'server_text', 'settings', 'two_lists', 'url']
   test('unit ' + part,

@@ -89,7 +89,7 @@ static const struct {
 	{"redis://h/1?x=y", "query"},
 	{"redis://h/?family=0", "query"},
 	{"redis://h/1#x", "fragment"},
-	{"redis+sentinel://h:26379/main", "scheme: Sentinel"},
+	{"sentinel://h:26379/main", "scheme"},
 	{"unix:///a?db=1&x=y", "query"},
 	{"redis://@h", "user"},
 	{"redis://user@h", "password"},

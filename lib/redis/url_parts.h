@@ -1,0 +1,28 @@
+/* url_parts.h - parses what all forms of URL have in common: credentials, hosts and numbers. */
+#ifndef RLK_REDIS_URL_PARTS_H
+#define RLK_REDIS_URL_PARTS_H
+
+#include "url.h"
+
+#define RLK_URL_SPLIT_PASSWORD "password: write / as %2F, ? as %3F and # as %23"
+
+struct rlk_url_part {
+	const char *from;
+	size_t len;
+};
+
+/* Percent-decodes into @out. Returns false if it is malformed, too long or holds a NUL. */
+bool rlk_url_decode(struct rlk_url_part in, char *out, size_t size);
+/* Returns false unless @in is a decimal number up to @most. */
+bool rlk_url_number(struct rlk_url_part in, unsigned most, unsigned *value);
+/* Is it free of control characters? */
+bool rlk_url_is_shown_safely(const char *text);
+
+/* These return NULL, or what is wrong. */
+
+/* Takes "user:password@" off the front of @text, if it is there before the first '/'. */
+const char *rlk_url_take_userinfo(struct rlk_url *url, const char **text);
+/* Sets url->host and url->port from "host[:port]". */
+const char *rlk_url_parse_authority(struct rlk_url *url, struct rlk_url_part in);
+
+#endif
