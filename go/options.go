@@ -38,7 +38,7 @@ type Options struct {
 	// Format of a lock's key on the servers, such as "lock:%s". All clients must use the same format. Default "%s".
 	KeyFormat string
 	// File with the user name and password, which is read again for each new connection. If the servers have
-	// different credentials, give one path per server, separated by "\n".
+	// different credentials, give one path per URL, separated by "\n".
 	CredentialsFile string
 	// PEM file of the certificate authorities to trust for rediss:// URLs, instead of those in the TLS field. The
 	// three TLS files are reloaded when they change, and each can be up to 16 MiB. If no server has a rediss://
@@ -325,8 +325,9 @@ func (options Options) ofClient() *Options {
 	return &options
 }
 
-// severalURLs matches a second scheme, or a comma where the host belongs. A password or the path of a socket may contain a comma.
-var severalURLs = regexp.MustCompile(`[,;|\s](rediss?|valkeys?|unix)://|^((rediss?|valkeys?)://(.*@)?)?[^@/]*,[^@]*$`)
+// severalURLs matches a second scheme, or a comma where the host of a single server belongs. A password, the path of a socket
+// and the URL of a group may contain commas.
+var severalURLs = regexp.MustCompile(`[,;|\s](rediss?(\+sentinel|\+cluster)?|valkeys?|unix)://|^((rediss?|valkeys?)://(.*@)?)?[^@/]*,[^@]*$`)
 
 // checkURLs refuses what the library would not get to see as it was meant. It never shows a URL, which may contain a password.
 func checkURLs(urls []string) *Error {
@@ -335,7 +336,8 @@ func checkURLs(urls []string) *Error {
 		case strings.Contains(url, "\x00"):
 			return badArgument(fmt.Sprintf("urls[%d]: the URL contains a NUL character", i))
 		case severalURLs.MatchString(strings.TrimSpace(url)):
-			return badArgument(fmt.Sprintf(`urls[%d]: expected one URL in each element, as in []string{"redis://lock1", "redis://lock2"}`, i))
+			return badArgument(fmt.Sprintf(`urls[%d]: expected one URL in each element, as in []string{"redis://lock1", "redis://lock2"}; `+
+				"a group is one element: redis+sentinel://HOST,HOST,HOST/NAME or redis+cluster://HOST:PORT (rediss+ for TLS)", i))
 		}
 	}
 	return nil

@@ -140,3 +140,16 @@ func TestATraceThatHangsCostsNothing(t *testing.T) {
 	works(t, client)
 	client.Close()
 }
+
+func TestTheURLOfAGroupIsOneElement(t *testing.T) {
+	for url, isOne := range map[string]bool{
+		"redis+sentinel://:p,q@a,b,c/main?sentinel_password=r,s": true,
+		"rediss+cluster://a:1,b:2?voters=3":                      true,
+		"unix:///run/redis,redis+cluster://a":                    false,
+		"redis://a,b,c":                                          false,
+	} {
+		if err := checkURLs([]string{url}); (err == nil) != isOne {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+}

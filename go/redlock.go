@@ -134,6 +134,9 @@ func (client Client) GoString() string { return client.String() }
 // "rediss://user:password@lock1:6380". Open returns without waiting for the connections, so an unreachable server is
 // reported only when you request a lock. options may be nil.
 //
+// A group that fails over is one element, which must not be split at its commas: "redis+sentinel://HOST,HOST,HOST/NAME"
+// or "redis+cluster://HOST[,HOST...][?voters=3]". For TLS, write "rediss" in place of "redis".
+//
 // If urls is empty, the client uses the servers in the REDLOCK_NODES environment variable, or else those in the
 // settings file. It then also applies the other settings in that file (see redlock.conf(5)), except where options
 // overrides them. If urls is not empty, the file is not read. The element "|" separates an old and a new list of

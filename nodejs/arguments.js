@@ -154,7 +154,7 @@ function serversAndOptions(servers, options) {
 function pathOf(name, file) {
   if (!isText(file)) expected(`option ${name}`, 'a path', file);
   const path = textOf(file);
-  if (/\n|-----BEGIN |:\/\/.*@/.test(path)) refuse(`option ${name}: expected the path of a file, not its contents or a URL`);
+  if (/\n|-----BEGIN |:\/\/.*(@|password=)/.test(path)) refuse(`option ${name}: expected the path of a file, not its contents or a URL`);
   return path;
 }
 

@@ -2,14 +2,18 @@
 // What to tell a program that has passed the wrong thing. Any value may be a secret, so only its type is shown.
 
 const URL_FORM = "pass the servers as URLs in the first argument, as in new Redlock(['redis://USER:PASSWORD@HOST:6379'])";
+const SENTINEL_FORM = "for Sentinel, pass one URL, as in new Redlock('redis+sentinel://HOST,HOST,HOST/NAME')";
+const CLUSTER_FORM = "for a Cluster, pass one URL, as in new Redlock('redis+cluster://HOST:6379')";
 
 // Options of ioredis, node-redis, node-redlock and redis-semaphore.
 const HINTS = new Map([
-  ['host hostname port path protocol url urls uri socket servers nodes rootNodes client clients redis connection', URL_FORM],
+  ['host hostname port path protocol url urls uri socket servers nodes client clients redis connection', URL_FORM],
   ['password username user pass auth', "put it in the URLs, as in 'redis://USER:PASSWORD@HOST:6379', or use the credentials option"],
   ['db database', "put it in the URLs, as in 'redis://HOST:6379/2'"],
   ['ssl', 'for TLS, write rediss:// in the URLs'],
-  ['sentinels', `Sentinel is not supported: ${URL_FORM}`],
+  ['sentinels sentinelRootNodes', SENTINEL_FORM],
+  ['sentinelUsername sentinelPassword', "put it at the end of the redis+sentinel:// URL, as in '?sentinel_username=USER&sentinel_password=PASSWORD'"],
+  ['rootNodes', CLUSTER_FORM],
   ['keyPrefix prefix', "use the client's keyFormat option, as in 'PREFIX%s'"],
   ['retryCount retries acquireAttemptsLimit acquireTimeout timeout', 'use the wait option of acquire() and using(), in milliseconds'],
   ['retryDelay retryJitter retryInterval', 'the servers notify waiting clients; to limit the wait, use the wait option of acquire() and using()'],

@@ -171,7 +171,7 @@ export interface ClientOptions {
   keyFormat?: string;
   /**
    * File with the user name and password, which is read again for each new connection. If the
-   * servers have different credentials, give a list with one file per server.
+   * servers have different credentials, give a list with one file per URL.
    */
   credentialsFile?: string | readonly string[];
   /**
@@ -422,7 +422,9 @@ export class Redlock {
    * @param servers One or more URLs, such as 'rediss://:PASSWORD@HOST:6379'. Pass a comma-separated
    * string, a URL object, or an array of strings or URL objects. Default: the servers in the
    * REDLOCK_NODES environment variable, or else those in the settings file. '|' separates an old
-   * and a new list (see `setNodes()`).
+   * and a new list (see `setNodes()`). A group that fails over has one URL, which must not be split
+   * at its commas: 'redis+sentinel://HOST,HOST,HOST/NAME' or
+   * 'redis+cluster://HOST[,HOST...][?voters=3]'. For TLS, write 'rediss' in place of 'redis'.
    */
   constructor(servers?: Servers, options?: ClientOptions);
   /** Creates a client for the servers in REDLOCK_NODES, or else those in the settings file. */

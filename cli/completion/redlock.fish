@@ -48,7 +48,7 @@ complete -c redlock -s v -l verbose -d 'show each server\'s reply; repeat to sho
 complete -c redlock -s q -l quiet -d 'print only usage errors'
 complete -c redlock -s h -l help -d 'print help'
 complete -c redlock -s V -l version -d 'print the version'
-complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l node -x -a 'redis:// rediss:// unix:///' -d 'a Redis or Valkey server'
+complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l node -x -a 'redis:// rediss:// redis+sentinel:// redis+cluster:// unix:///' -d 'a Redis or Valkey server'
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l nodes-file -r -F -d 'read the servers from a file'
 complete -c redlock -n 'not __fish_seen_subcommand_from cluster help' -l no-restart-guard -d 'let new and restarted servers vote immediately (unsafe)'
 complete -c redlock -n '__fish_seen_subcommand_from run lock' -s n -l no-wait -d 'try once'

@@ -47,10 +47,10 @@ seconds, not milliseconds.
 	A file with the user name and password on two lines, or with only the password. It is read
 	again for each new connection. The URLs must not contain a user name or password.
 
-	If the servers have different credentials, repeat this setting for each server, in the order
-	of *nodes*. A server that is in both the old and the new list has only one entry, at its
-	first position. Change these lines together with *nodes*, and keep the file names of the
-	servers that remain. A client that reloads *nodes* then picks up the new files as well.
+	If the servers have different credentials, repeat this setting for each URL, in the order of
+	*nodes*. A server or group that is in both lists has only one entry, at its first position.
+	Change these lines together with *nodes*, and keep the file names of the servers that
+	remain. A client that reloads *nodes* then picks up the new files as well.
 
 *tls-ca* = _FILE_
 	The certificate authorities to trust for *rediss://* URLs, instead of the system's.

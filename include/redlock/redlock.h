@@ -846,7 +846,7 @@ struct redlock_options {
 	/* The path of a file that contains the user name and password on two lines, or only the
 	 * password. The file is read at each handshake, so a password can be changed without
 	 * creating a new client. If this option is set, the URLs must not contain credentials. To
-	 * use a separate file for each node, list the paths in the order of the nodes, separated by
+	 * use a separate file for each URL, list the paths in the order of the URLs, separated by
 	 * "\n". The credentials callback takes precedence over this option. Default: NULL, which
 	 * selects the credentials in the URLs. */
 	const char *credentials_file;
@@ -925,6 +925,9 @@ struct redlock_nodes {
  * in the output of "redlock cluster start". Any other text is an error, because a client must never
  * omit a node that other clients use. In this respect the function is stricter than the redlock
  * command, which skips other variables in an environment file and other members of a JSON object.
+ *
+ * The commas between the hosts of a Sentinel or Cluster URL belong to that URL, and must not be
+ * followed by a space or a newline.
  *
  * An old and a new list are separated by "|". The separator becomes an element of the array and is
  * included in @nodes->count, but it does not count toward REDLOCK_NODES_MAX, so the array can be
@@ -1039,6 +1042,20 @@ REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
  *                        policy requires. The server's certificate must be valid and must match the
  *                        host. The scheme valkeys:// is a synonym.
  *   unix:///path[?db=n]  A Unix domain socket.
+ *   redis+sentinel://[user:password@]host[:port],host,host/name[/db]
+ *                        The master that these Sentinels know by this name. List at least three,
+ *                        each by its own address; the default port is 26379. The user and password
+ *                        are the master's. If the Sentinels have their own, append
+ *                        ?sentinel_password=password, and &sentinel_username=user for an ACL user.
+ *   redis+cluster://[user:password@]host[:port][,host...][?voters=3]
+ *                        The Redis Cluster of these servers. All locks are in one slot. With
+ *                        voters=3, a lock needs two of three slots; the URL must then stand alone
+ *                        in its list, and the key format must not have a hash tag.
+ *
+ * The last two forms name a group of at most 64 Sentinels or Cluster servers, whose failovers the
+ * client follows. For TLS, write rediss+sentinel:// or rediss+cluster://. A group's URL is one
+ * element of @urls, and counts as one node, or as three with voters=3. A list must not contain a
+ * group twice, or beside one of its members. See docs/deployments.md.
  *
  * To specify an old and a new list of nodes, separate them with the element "|". A lock then needs
  * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers

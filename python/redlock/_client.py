@@ -44,6 +44,10 @@ class BaseClient(Unsent, Generic[Kind]):
 
     One client is enough for a whole program, and any thread can use it.
 
+    A server's URL is "redis://[USER:PASSWORD@]HOST[:PORT][/DB]". A group that fails over also has
+    one URL, which must not be split at its commas: "redis+sentinel://HOST,HOST,HOST/NAME" or
+    "redis+cluster://HOST[,HOST...][?voters=3]". For TLS, write "rediss" in place of "redis".
+
     Options (times are in seconds; None selects the default):
 
     urls: the servers, as a list of URLs or a comma-separated string. "|" separates an old list from
@@ -64,7 +68,7 @@ class BaseClient(Unsent, Generic[Kind]):
     tls_cert_file: PEM file with the client's certificate, for rediss:// URLs
     tls_key_file: PEM file with the private key of the client's certificate
     credentials_file: file with the user name and password, which is read again for each new
-        connection. If the servers have different credentials, give a list with one file per server.
+        connection. If the servers have different credentials, give a list with one file per URL.
     node_timeout: how long to wait for a server's reply. A later reply does not count as a vote. The
         default is ttl / 20, but at least 0.05 and at most 0.5.
     client_name: prefix of the connection names in CLIENT LIST; default "libredlock"

@@ -7,7 +7,7 @@ from typing import Any, Callable, Dict, TypeVar, cast
 
 from . import _errors
 from ._errors import Error
-from ._nodes import URL_FORM, is_url
+from ._nodes import CLUSTER_FORM, SENTINEL_FORM, URL_FORM, is_url
 
 Method = TypeVar("Method", bound=Callable[..., Any])
 
@@ -17,6 +17,8 @@ _PARTS_OF_URLS = (
 )
 OF_CLIENT = {
     **dict.fromkeys(_PARTS_OF_URLS.split(), URL_FORM),
+    **dict.fromkeys(("sentinels", "sentinel_kwargs", "service_name", "master_name"), SENTINEL_FORM),
+    "startup_nodes": CLUSTER_FORM,
     "retry_count": "use the wait option of lock(), in seconds",
     "retry_delay": "use retry_min and retry_max, in seconds",
     "socket_timeout": "use node_timeout",

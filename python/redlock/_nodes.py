@@ -18,6 +18,8 @@ from ._options import kind_of, to_c_text
 Nodes = Union[str, Sequence[str], None]
 
 URL_FORM = 'pass the servers as URLs, as in ["redis://:PASSWORD@HOST:6379", "redis://..."]'
+SENTINEL_FORM = 'for Sentinel, pass one URL, as in "redis+sentinel://HOST,HOST,HOST/NAME"'
+CLUSTER_FORM = 'for a Cluster, pass one URL, as in "redis+cluster://HOST:6379"'
 
 _TLS_SCHEMES = (b"rediss://", b"valkeys://", b"rediss+sentinel://", b"rediss+cluster://")
 
@@ -36,11 +38,20 @@ def _is_list(nodes: object) -> bool:
     return isinstance(nodes, Iterable) and not isinstance(nodes, bytes) and not is_parsed
 
 
+def _form_for(value: object) -> str:
+    """In redis-py, Sentinel.master_for() returns an ordinary client with a special pool."""
+    pool = getattr(value, "__dict__", {}).get("connection_pool")
+    names = type(value).__name__ + type(pool).__name__
+    if "Sentinel" in names:
+        return SENTINEL_FORM
+    return CLUSTER_FORM if "Cluster" in names else URL_FORM
+
+
 def urls_of(what: str, nodes: Nodes) -> List[bytes]:
     """None: those of this machine."""
 
-    def wrong(got: str) -> Error:
-        words = f"{what}: expected a string or a list of strings, got {got}: {URL_FORM}"
+    def wrong(got: str, value: object) -> Error:
+        words = f"{what}: expected a string or a list of strings, got {got}: {_form_for(value)}"
         return Error(_errors.EINVAL, words)
 
     if nodes is None:
@@ -48,11 +59,11 @@ def urls_of(what: str, nodes: Nodes) -> List[bytes]:
     if isinstance(nodes, str):
         return _parse(to_c_text(what, nodes))
     if not _is_list(nodes):  # Such as a client of redis-py.
-        raise wrong(kind_of(nodes))
+        raise wrong(kind_of(nodes), nodes)
     urls = []
     for url in nodes:
         if not isinstance(url, (str, bytes, bytearray, memoryview)):
-            raise wrong(f"{kind_of(url)} in {kind_of(nodes)}")
+            raise wrong(f"{kind_of(url)} in {kind_of(nodes)}", url)
         urls.append(to_c_text(what, url))
     if not urls:  # The program did not mean the servers of this machine.
         raise Error(_errors.EINVAL, f"{what}: the list is empty")

@@ -84,6 +84,22 @@ class Wrong(unittest.TestCase):
             with self.assertRaisesRegex(TypeError, "blocking_timeout: .* use wait"):
                 client.lock("hint", blocking_timeout=5)
 
+    def test_sentinel_and_cluster_clients_get_the_url_to_use(self):
+        def instance(name):
+            return type(name, (), {})()
+
+        master = instance("Redis")
+        master.connection_pool = instance("SentinelConnectionPool")
+        for arguments, scheme in (
+            ({"urls": instance("Sentinel")}, "sentinel"),
+            ({"urls": [master]}, "sentinel"),
+            ({"service_name": "main"}, "sentinel"),
+            ({"urls": instance("RedisCluster")}, "cluster"),
+            ({"startup_nodes": []}, "cluster"),
+        ):
+            with self.assertRaisesRegex(redlock.Error, rf"redis\+{scheme}://HOST"):
+                redlock.Client(**arguments)
+
     def test_errors_of_the_library_have_the_names_and_the_unit_of_python(self):
         for options, words in (
             ({"ttl": 20, "max_ttl": 5}, "^ttl: expected 0.001 s to max_ttl"),

@@ -391,7 +391,7 @@ COMPLETERS = {
 def completer(option: Option) -> tuple[str, str, str]:
     words = " ".join(option.words)
     if option.value[0] == "URL":
-        words = "redis:// rediss:// unix:///"
+        words = "redis:// rediss:// redis+sentinel:// redis+cluster:// unix:///"
     if words:
         escaped = words.replace(":", "\\:")
         return f'_redlock_offer -W "{words}" -- "$2"', f"({escaped})", f"-x -a '{words}'"
