@@ -69,11 +69,8 @@ static const struct habit slow_habits[] = {
 
 static struct habit one = {.resource = "one", .wait_ms = WAIT_FOR_EVER, .steady = true};
 
-static const struct habit leader = {.resource = "leader",
-				    .ttl_ms = 2000,
-				    .wait_ms = WAIT_FOR_EVER,
-				    .renewal = RENEW_BY_ITSELF,
-				    .keeps = true};
+static struct habit leader = {
+	.resource = "leader", .wait_ms = WAIT_FOR_EVER, .renewal = RENEW_BY_ITSELF, .keeps = true};
 
 #define WORKERS_MAX (sizeof habits / sizeof habits[0])
 
@@ -227,7 +224,7 @@ static void start_workers(void)
 				     : program.slow ? slow_habits
 						    : habits;
 
-	one.ttl_ms = program.options.max_ttl_ms;
+	one.ttl_ms = leader.ttl_ms = program.options.max_ttl_ms;
 	program.count = program.one || program.lead ? 1
 			: program.slow		    ? sizeof slow_habits / sizeof slow_habits[0]
 						    : WORKERS_MAX;

@@ -27,9 +27,17 @@ TAGS = ("{redlock}", "{redlock2}", "{redlock3}")
 REPLICATION = ("repl-diskless-sync-delay 0", "repl-ping-replica-period 1", "hz 50")
 
 
+def insist(server, *command):
+    """Asks twice if necessary: a Sentinel disconnects the clients of a server it reconfigures."""
+    with contextlib.suppress(ConnectionError):
+        return server.ask(*command)
+    return server.ask(*command)
+
+
 def facts(server, *command):
     """The fields of INFO or CLUSTER INFO."""
-    return dict(line.split(":", 1) for line in server.ask(*command).splitlines() if ":" in line)
+    lines = insist(server, *command).splitlines()
+    return dict(line.split(":", 1) for line in lines if ":" in line)
 
 
 def fields(reply):
@@ -57,12 +65,13 @@ def accepts(server, *command):
 
 def lag(replica):
     """The replica receives no more writes until catch_up(), but can still be promoted."""
-    replica.ask("CONFIG", "SET", "masteruser", "nobody")
-    replica.ask("CLIENT", "KILL", "TYPE", "master")
+    insist(replica, "CONFIG", "SET", "masteruser", "nobody")
+    insist(replica, "CLIENT", "KILL", "TYPE", "master")
 
 
 def catch_up(replica):
-    replica.ask("CONFIG", "SET", "masteruser", "keeper")
+    insist(replica, "CONFIG", "SET", "masteruser", "keeper")
+    insist(replica, "CONFIG", "REWRITE")  # A Sentinel may have saved the other user.
 
 
 def backdate_term(master, key, epoch):

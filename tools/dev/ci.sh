@@ -48,6 +48,7 @@ forks        1,000 forks at random moments over TLS, in C and in Python
 valgrind     the simulator in valgrind
 processors   unit and sim on 32-bit ARM, on s390x, and with musl
 chaos        soak tests: clients compete for locks while servers and the network fail
+failovers    soak test: 200 crashes, partitions and failovers of Sentinel groups and Clusters
 redis6       the suites of ./dev test on Redis 6.0, in the containers too
 compose2     the README and the cluster suite with Compose v2
 quorum       mutants of the algorithm, which the quorum tests must detect
@@ -443,6 +444,18 @@ check_processors()
 check_chaos()
 {
 	step "chaos on real parts" ./dev soak ci || true
+}
+
+check_failovers()
+{
+	local name="the soak test of Sentinel and Cluster" code=0
+	say "$name"
+	./dev soak groups 2>&1 | tee "$checks_home/step.log" || code=$?
+	case $code in
+	0) tally_add passed "$name" ;;
+	77) tally_add skipped "$name: it needs user namespaces and Redis 6.2" ;;
+	*) failed "$name" "$checks_home/step.log" ;;
+	esac
 }
 
 is_formatted()

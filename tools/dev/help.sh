@@ -10,7 +10,7 @@ Try
   build      build the library, the redlock command and the manual pages into build/
   demo       sell a limited stock with and without the lock, while servers fail
   cluster    manage five Redis masters in containers: up, down, status, logs
-  show       demonstrate what the restart guard prevents
+  show       demonstrate how a restart or a failover can give a lock two holders
 
 Test
   test       run the main test suites, or the ones that you name
@@ -55,7 +55,9 @@ DETAILS
 		;;
 	show)
 		cat <<'DETAILS'
-./dev show guard   demonstrate a server restart with and without the restart guard
+./dev show guard      demonstrate a server restart with and without the restart guard
+./dev show failover   cut off the master of a Sentinel group, and compare a plain SET NX lock with
+                      redlock
 DETAILS
 		;;
 	test)
@@ -107,6 +109,8 @@ DETAILS
   --ground compose  run the servers in containers
   --scenario        which failures to inject (default: minority); see test/README.md
   --with            include clients that are written in these languages
+./dev soak groups   inject 200 crashes, partitions and failovers into Sentinel groups and Clusters;
+                    add --help for its options
 ./dev soak ci       run five minutes of short soak tests, including ones with deliberate bugs and
                     one in which a majority of the servers loses its data
 DETAILS

@@ -68,8 +68,20 @@ soak_local()
 	python3 test/soak/soak.py "$@" --build build
 }
 
+soak_groups()
+{
+	local tools
+	mapfile -t tools < <(missing_programs ip=iproute2)
+	install_packages "${tools[@]}"
+	install_missing
+	configure_build
+	ninja -C build test/soak/chaos_client
+	exec python3 test/soak/soak_groups.py "$@"
+}
+
 soak_verb()
 {
+	[ "${1:-}" != groups ] || soak_groups "${@:2}"
 	[[ ${1:-} == [0-9]* || ${1:-} == ci ]] || die "$(printf 'usage:\n'; verb_details soak)"
 	install_missing
 	configure_build
