@@ -3,7 +3,10 @@
  * When a client logs in to a server, it records its profile there and reads the records of other
  * clients. mismatch_rules.h defines these terms and the rules for comparing profiles. The client
  * then refreshes the records periodically. No lock waits for a refresh, and a failed refresh is not
- * reported. lua/clients.lua is the server's part. */
+ * reported. lua/clients.lua is the server's part.
+ *
+ * One voter against three is never intentional, and gives a lock two holders on a healthy Cluster.
+ * So a client with a Cluster URL always looks for that conflict, and always refuses. */
 #include "mismatch.h"
 
 #include <inttypes.h>
@@ -26,6 +29,7 @@
 #define INTERVAL_EARLY_US 3000000
 /* The script returns at most eight records and a '?'. */
 #define RECORDS_MAX 9
+#define GROUP_NAME_MAX (RLK_SHOWN_ADDRESS_MAX + RLK_SHOWN_ADDRESS_MAX)
 
 /* ---- Our profile ----------------------------------------------------------------------------- */
 
@@ -42,6 +46,34 @@ static unsigned position_of(const struct rlk_cluster *cluster, unsigned node)
 	return (lists[1] & bit) != 0 ? 1 + rlk_count(lists[0] | (lists[1] & before)) : 0;
 }
 
+/* The order of the hosts in a group's URL means nothing, so it must not change the name. */
+static void name_group(const struct rlk_url *url, char name[GROUP_NAME_MAX])
+{
+	const char *at = url->hosts, *path = strchr(url->address, '/');
+	char least[RLK_SHOWN_ADDRESS_MAX] = "", shown[RLK_SHOWN_ADDRESS_MAX];
+	struct rlk_address each;
+
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		rlk_address_show(shown, each.host, each.port);
+		if (least[0] == '\0' || strcmp(shown, least) < 0) {
+			memcpy(least, shown, sizeof least);
+		}
+	}
+	snprintf(name, GROUP_NAME_MAX, "%s%s", least, path);
+}
+
+static char *add_node(char *end, char before, const struct rlk_url *url, const char *host)
+{
+	char name[GROUP_NAME_MAX];
+
+	if (url->group == RLK_URL_SERVER) {
+		return rlk_profile_add(end, before, url->address, host);
+	}
+	name_group(url, name);
+	return url->voter == 2 ? rlk_profile_add_third_voter(end, before, name, host)
+			       : rlk_profile_add(end, before, name, host);
+}
+
 static char *add_list(const struct rlk_links *all, char *end, unsigned list, const char *host)
 {
 	char before = list == 0 ? ' ' : '|';
@@ -49,23 +81,59 @@ static char *add_list(const struct rlk_links *all, char *end, unsigned list, con
 
 	for (i = 0; i < all->cluster->node_count; i++) {
 		if ((all->cluster->given.nodes[list] >> i & 1) != 0) {
-			end = rlk_profile_add(end, before, all->links[i].url.address, host);
+			end = add_node(end, before, &all->links[i].url, host);
 			before = ',';
 		}
 	}
 	return end;
 }
 
+/* Returns the key format with which a plain URL would lead to the same keys as @link. */
+static const char *format_on(const struct rlk_link *link, char buffer[RLK_INCARNATION_KEY_MAX])
+{
+	const char *format = link->all->others.key_format, *name = format;
+
+	if (link->tag.text == NULL) {
+		return format;
+	}
+	while (name[0] != '%' || name[1] != 's') {
+		name += name[0] == '%' ? 2 : 1;
+	}
+	snprintf(buffer, RLK_INCARNATION_KEY_MAX, "%.*s%s%s", (int)(name - format), format,
+		 link->tag.text, name);
+	return buffer;
+}
+
+static bool compares_only_voters(const struct rlk_links *all)
+{
+	return all->others.mode == REDLOCK_MISMATCH_IGNORE || all->admits;
+}
+
+static bool lists_a_cluster(const struct rlk_links *all)
+{
+	unsigned i;
+
+	for (i = 0; i < all->cluster->node_count; i++) {
+		if (all->links[i].url.group == RLK_URL_CLUSTER &&
+		    position_of(all->cluster, i) != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Writes the position of @link's server, followed by our profile, to all->others.own. Returns the
  * profile, which is valid until the next call. */
-static const char *write_own_profile(struct rlk_links *all, const struct rlk_link *link)
+static const char *write_own_profile(struct rlk_links *all, const struct rlk_link *link,
+				     const char *key_format)
 {
 	char *start = all->others.own, host[RLK_PROFILE_NAME_MAX], *end;
 	const char *name = all->others.identity + strlen("host=");
 
 	snprintf(host, sizeof host, "%.*s", (int)strcspn(name, "/"), name);
 	start += sprintf(start, "%u ", position_of(all->cluster, link->node->index));
-	end = rlk_profile_begin(start, all->cluster->config.max_ttl_ms, all->others.key_format);
+	end = stpcpy(start, compares_only_voters(all) ? "0" : "");
+	end = rlk_profile_begin(end, all->cluster->config.max_ttl_ms, key_format);
 	end = add_list(all, end, 0, host);
 	add_list(all, end, 1, host);
 	return start;
@@ -130,6 +198,25 @@ static bool find_record(const struct rlk_found_others *found, struct rlk_word pr
 	return false;
 }
 
+/* A client that moves from a master's own URL to that of its group has two records on that master.
+ * Returns the position in @theirs that corresponds best to our @node, or 0 if there is none. */
+static uint8_t find_position(const struct rlk_links *all, unsigned node, struct rlk_word profile,
+			     const struct rlk_profile *theirs)
+{
+	const uint32_t *lists = all->cluster->given.nodes;
+	unsigned listed = (lists[0] >> node & 1) | (lists[1] >> node & 1) << 1, position = 0;
+	const char *at = all->links[node].found.records;
+	struct record record;
+
+	while (next_record(&at, &record)) {
+		if (record.number != 0 && rlk_word_is(record.profile, profile) &&
+		    (position == 0 || theirs->nodes[position - 1].listed != listed)) {
+			position = record.number;
+		}
+	}
+	return (uint8_t)position;
+}
+
 /* Returns the time that has passed since @server_us, which is on the server's clock. */
 static uint64_t ago_us(const struct rlk_found_others *found, uint64_t server_us, uint64_t now_us)
 {
@@ -147,7 +234,8 @@ static bool is_recently_started(const struct rlk_link *link)
 struct search {
 	struct rlk_links *all;
 	uint64_t now_us;
-	bool early; /* Some clients may not have logged in to all of our nodes yet. */
+	bool refuses; /* Whatever the option mismatch says. */
+	bool early;   /* Some clients may not have logged in to all of our nodes yet. */
 	char text[RLK_OTHERS_TEXT_MAX]; /* The differences found so far. */
 	struct rlk_mismatch_index index;
 };
@@ -176,7 +264,7 @@ static bool gather(struct search *search, struct rlk_word profile, struct rlk_ot
 			uint64_t ago = ago_us(found, record.last_seen_us, search->now_us);
 			uint64_t age = ago_us(found, record.first_seen_us, search->now_us);
 
-			other->number[at] = (uint8_t)record.number;
+			other->number[at] = find_position(search->all, i, profile, &other->profile);
 			age_us = age > age_us ? age : age_us;
 			if (ago < idle_us) {
 				rlk_other_name(other->who, record.name);
@@ -240,8 +328,8 @@ static void publish(const struct search *search)
 	trace_lines(all, "no mismatch any more", others->text, &others->index, &search->index);
 	memcpy(others->text, search->text, sizeof others->text);
 	others->index = search->index;
-	all->cluster->mismatched =
-		others->mode == REDLOCK_MISMATCH_REFUSE && others->index.count > 0;
+	all->cluster->mismatched = search->refuses || (others->mode == REDLOCK_MISMATCH_REFUSE &&
+						       others->index.count > 0);
 }
 
 /* Replaces @other->who with the client that was first reported for @profile. */
@@ -305,7 +393,8 @@ static uint64_t cause_of(const struct rlk_other *other, uint64_t profile,
 	return difference == RLK_DIFFERENT_MAX_TTL ? other->profile.max_ttl_ms : profile;
 }
 
-static void compare(struct search *search, const struct rlk_profile *ours, struct rlk_word profile)
+static void compare(struct search *search, const struct rlk_profile *ours, struct rlk_word profile,
+		    unsigned wanted)
 {
 	struct rlk_links *all = search->all;
 	uint64_t digest = rlk_digest(profile.at, profile.len);
@@ -316,7 +405,8 @@ static void compare(struct search *search, const struct rlk_profile *ours, struc
 	if (!gather(search, profile, &other)) {
 		return;
 	}
-	differences = rlk_mismatch(ours, &other, all->others.mode == REDLOCK_MISMATCH_LOOK);
+	differences =
+		wanted & rlk_mismatch(ours, &other, all->others.mode == REDLOCK_MISMATCH_LOOK);
 	if (differences != 0) {
 		keep_name(&all->others, digest, &other);
 	}
@@ -344,27 +434,39 @@ static bool is_on_earlier_node(const struct rlk_links *all, unsigned node, struc
 	return false;
 }
 
+/* Looks for the @wanted differences in every recorded profile. */
+static void compare_each(struct search *search, const struct rlk_profile *ours, unsigned wanted)
+{
+	const struct rlk_links *all = search->all;
+	struct record record;
+	const char *at;
+	unsigned i;
+
+	for (i = 0; i < all->cluster->node_count; i++) {
+		at = all->links[i].found.records;
+		while (next_record(&at, &record)) {
+			if (!is_on_earlier_node(all, i, record.profile)) {
+				compare(search, ours, record.profile, wanted);
+			}
+		}
+	}
+}
+
 /* Compares every recorded profile with ours, and reports the differences. Returns true if the next
  * refresh should be early, because some clients may still be logging in. */
 static bool compare_all(struct rlk_links *all)
 {
 	struct search search = {.all = all, .now_us = rlk_now(all->cluster)};
-	const char *own = write_own_profile(all, all->links), *at;
+	const char *own = write_own_profile(all, all->links, all->others.key_format);
 	struct rlk_profile ours;
-	struct record record;
-	unsigned i;
 
 	if (!rlk_profile_read(&ours, own, strlen(own))) {
 		return false;
 	}
-	for (i = 0; i < all->cluster->node_count; i++) {
-		at = all->links[i].found.records;
-		while (next_record(&at, &record)) {
-			if (!is_on_earlier_node(all, i, record.profile)) {
-				compare(&search, &ours, record.profile);
-			}
-		}
-	}
+	/* The reason for a refusal comes first, because an error quotes only one line. */
+	compare_each(&search, &ours, RLK_DIFFERENT_VOTERS);
+	search.refuses = search.index.count > 0 && lists_a_cluster(all);
+	compare_each(&search, &ours, ~(unsigned)RLK_DIFFERENT_VOTERS);
 	forget_names(&all->others);
 	publish(&search);
 	return search.early;
@@ -383,11 +485,12 @@ static const char *common_key(const struct rlk_link *link)
 int rlk_mismatch_args(struct rlk_link *link, const char *argv[RLK_OTHERS_ARGS])
 {
 	struct rlk_links *all = link->all;
+	char format[RLK_INCARNATION_KEY_MAX];
 
-	if (all->others.mode == REDLOCK_MISMATCH_IGNORE || all->admits) {
+	if (compares_only_voters(all) && link->url.group != RLK_URL_CLUSTER) {
 		return 0;
 	}
-	write_own_profile(all, link);
+	write_own_profile(all, link, format_on(link, format));
 	argv[0] = all->others.mode == REDLOCK_MISMATCH_LOOK ? "" : all->others.own;
 	argv[1] = all->others.identity;
 	argv[2] = common_key(link);
@@ -432,6 +535,23 @@ static bool truncate_records(char *records)
 	return end != NULL;
 }
 
+/* Removes the hash tag of @link from the key formats in @records, so that a client has the same
+ * profile on all our nodes. */
+static void remove_tags(const struct rlk_link *link, char *records)
+{
+	char format[RLK_INCARNATION_KEY_MAX], words[2][RLK_PROFILE_FORMAT_MAX + 1], *at = records;
+	struct rlk_word tagged = rlk_profile_format(words[0], format_on(link, format));
+	struct rlk_word bare = rlk_profile_format(words[1], link->all->others.key_format);
+
+	while ((at = strchr(at, ' ')) != NULL) {
+		at++;
+		if (rlk_word_is((struct rlk_word){at, strcspn(at, " ")}, tagged)) {
+			memcpy(at, bare.at, bare.len);
+			memmove(at + bare.len, at + tagged.len, strlen(at + tagged.len) + 1);
+		}
+	}
+}
+
 static void store_records(struct rlk_link *link, const redisReply *reply)
 {
 	const struct redlock_allocator *allocator = link->all->allocator;
@@ -446,6 +566,9 @@ static void store_records(struct rlk_link *link, const redisReply *reply)
 	found->records = records;
 	found->partial =
 		truncate_records(records) || (reply->len > 0 && records[reply->len - 1] == '?');
+	if (link->tag.text != NULL) {
+		remove_tags(link, records);
+	}
 }
 
 void rlk_mismatch_on_reply(struct rlk_link *link, uint64_t server_us, redisReply *const *reply)
@@ -539,6 +662,10 @@ void rlk_mismatch_changed(struct rlk_links *all)
 		all->links[i].found.pending = false;
 	}
 	refresh_all(all);
+	/* The records at hand may conflict with the new lists, or no longer do. */
+	if (all->groups != NULL) {
+		compare_all(all);
+	}
 }
 
 void rlk_mismatch_free(struct rlk_links *all)

@@ -44,10 +44,17 @@ static char *add_word(char *end, const char *text, size_t most, const char *plai
 	return end + sprintf(end, "%.*s~%08" PRIx32, (int)(most - DIGEST_LEN), word, digest(text));
 }
 
+struct rlk_word rlk_profile_format(char buffer[RLK_PROFILE_FORMAT_MAX + 1], const char *key_format)
+{
+	const char *end = add_word(buffer, key_format, RLK_PROFILE_FORMAT_MAX, "-_.:/{}");
+
+	return (struct rlk_word){buffer, (size_t)(end - buffer)};
+}
+
 char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
 {
-	return add_word(line + sprintf(line, "%" PRIu32 " ", max_ttl_ms), key_format,
-			RLK_PROFILE_FORMAT_MAX, "-_.:/{}");
+	line += sprintf(line, "%" PRIu32 " ", max_ttl_ms);
+	return line + rlk_profile_format(line, key_format).len;
 }
 
 static bool starts_with(const char *text, const char *beginning)
@@ -61,12 +68,11 @@ static bool is_loopback(const char *address)
 	       starts_with(address, "[::1]:");
 }
 
-char *rlk_profile_add(char *end, char before, const char *address, const char *host)
+static char *add_name(char *end, const char *address, const char *host)
 {
 	char name[TEXT_MAX];
 	const char *shown = name;
 
-	*end++ = before;
 	if (is_loopback(address)) {
 		snprintf(name, sizeof name, "localhost%s@%s", strrchr(address, ':'), host);
 	} else if (address[0] == '/') {
@@ -75,6 +81,17 @@ char *rlk_profile_add(char *end, char before, const char *address, const char *h
 		shown = address;
 	}
 	return add_word(end, shown, RLK_PROFILE_NAME_MAX, "-_.:/[]@%");
+}
+
+char *rlk_profile_add(char *end, char before, const char *address, const char *host)
+{
+	*end = before;
+	return add_name(end + 1, address, host);
+}
+
+char *rlk_profile_add_third_voter(char *end, char before, const char *address, const char *host)
+{
+	return add_name(end + sprintf(end, "%c" RLK_PROFILE_THIRD_VOTER, before), address, host);
 }
 
 /* ---- Parsing a profile ----------------------------------------------------------------------- */
@@ -130,6 +147,7 @@ bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len)
 	if (!read_number(next_word(&at, end, " "), &profile->max_ttl_ms)) {
 		return false;
 	}
+	profile->only_voters = line[0] == '0';
 	profile->key_format = next_word(&at, end, " ");
 	while (at < end) {
 		struct rlk_word name = next_word(&at, end, ",|");
@@ -236,11 +254,39 @@ struct count {
 	unsigned ours, theirs; /* Nodes in the list. */
 	unsigned common;       /* Nodes that are surely in both lists. */
 	unsigned most;	       /* Nodes that may be in both lists. */
+	bool voters_differ; /* One list has three voters in a Cluster, and the other one of them. */
 };
 
 static bool is_in(const struct rlk_profile *profile, unsigned i, unsigned list)
 {
 	return i != NOWHERE && (profile->nodes[i].listed >> list & 1) != 0;
+}
+
+static bool has_three_voters(const struct rlk_profile *profile, unsigned list)
+{
+	const size_t len = strlen(RLK_PROFILE_THIRD_VOTER);
+	unsigned i, nodes = 0;
+	bool has_third = false;
+
+	for (i = 0; i < profile->node_count; i++) {
+		struct rlk_word name = profile->nodes[i].name;
+
+		if (is_in(profile, i, list)) {
+			nodes++;
+			has_third |= name.len > len &&
+				     memcmp(name.at, RLK_PROFILE_THIRD_VOTER, len) == 0;
+		}
+	}
+	return has_third && nodes == 3;
+}
+
+/* The three voters of a Cluster come together, so the record on one of them is conclusive. */
+static void count_voters(struct count *count, bool we_have_three, bool they_have_three)
+{
+	if (count->common > 0 && (we_have_three || they_have_three)) {
+		count->voters_differ = we_have_three != they_have_three;
+		count->common = count->most = count->voters_differ ? 1 : 3;
+	}
 }
 
 static struct count count(const struct rlk_profile *ours, unsigned list,
@@ -264,6 +310,8 @@ static struct count count(const struct rlk_profile *ours, unsigned list,
 		}
 	}
 	count.most = count.common + (open < unknown ? open : unknown);
+	count_voters(&count, has_three_voters(ours, list),
+		     has_three_voters(&other->profile, their_list));
 	return count;
 }
 
@@ -328,6 +376,30 @@ static bool lists_conflict(const struct rlk_profile *ours, const struct rlk_othe
 		}
 	}
 	return true;
+}
+
+static bool voters_differ(const struct rlk_profile *ours, const struct rlk_other *other,
+			  const struct pairs *pairs)
+{
+	unsigned pair = 0;
+
+	while (pair < 4 && !count(ours, pair & 1, other, pair >> 1, pairs).voters_differ) {
+		pair++;
+	}
+	return pair < 4;
+}
+
+static void describe_voters(const struct rlk_profile *ours, const struct rlk_other *other,
+			    char *words, size_t size)
+{
+	bool we_have_three = has_three_voters(ours, 0) || has_three_voters(ours, 1);
+
+	snprintf(words, size,
+		 "%s uses %s in this Cluster, and this client %s: two clients may hold one lock. "
+		 "Next: give all clients the same URL, with or without voters=3, and wait for the "
+		 "maximum TTL",
+		 other->who, we_have_three ? "one voter" : "three voters",
+		 we_have_three ? "three" : "one");
 }
 
 static void describe_nodes(const struct rlk_profile *ours, unsigned list,
@@ -457,7 +529,11 @@ unsigned rlk_mismatch(const struct rlk_profile *ours, const struct rlk_other *ot
 
 	pair_up(ours, other, &pairs);
 	if (lists_conflict(ours, other, &pairs, &closest)) {
-		differences |= RLK_DIFFERENT_NODES;
+		differences |= voters_differ(ours, other, &pairs) ? RLK_DIFFERENT_VOTERS
+								  : RLK_DIFFERENT_NODES;
+	}
+	if (ours->only_voters || other->profile.only_voters) {
+		return differences & RLK_DIFFERENT_VOTERS;
 	}
 	if (!rlk_word_is(ours->key_format, other->profile.key_format)) {
 		differences |= RLK_DIFFERENT_KEY_FORMAT;
@@ -489,6 +565,9 @@ void rlk_mismatch_describe(const struct rlk_profile *ours, const struct rlk_othe
 		break;
 	case RLK_DIFFERENT_MAX_TTL:
 		describe_ttl(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
+		break;
+	case RLK_DIFFERENT_VOTERS:
+		describe_voters(ours, other, text, RLK_DIFFERENCE_TEXT_MAX);
 		break;
 	case RLK_DIFFERENT_STEP:
 		describe_step(ours, other, &pairs, text, RLK_DIFFERENCE_TEXT_MAX);

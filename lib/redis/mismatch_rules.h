@@ -13,6 +13,14 @@
  * localhost. A name longer than 72 characters, or a key format longer than 160, is truncated to
  * that length and ends in '~' and a digest (FNV-1a, 8 hex digits). A profile contains no password.
  *
+ * A Sentinel group or a Cluster is named after the host of its URL that sorts first, as in
+ * s1:26379/main or c1:6379/cluster. On a Cluster, three more rules apply:
+ *
+ *   - The key format includes the hash tag that the library inserts for that voter.
+ *   - The name of a third voter has the prefix "voter3/", which does not count towards its length.
+ *   - Even a client that ignores mismatches records its profile, but with a leading zero. Only its
+ *     number of voters is compared.
+ *
  * Each client records its profile on every server, and reads the records of the other clients. The
  * login script does this if it receives three optional arguments:
  *
@@ -56,9 +64,10 @@
 
 #define RLK_PROFILE_NAME_MAX 72
 #define RLK_PROFILE_FORMAT_MAX 160
+#define RLK_PROFILE_THIRD_VOTER "voter3/"
+#define RLK_PROFILE_NODE_MAX (RLK_PROFILE_NAME_MAX + sizeof RLK_PROFILE_THIRD_VOTER)
 /* Each node is counted twice, because it may be in both lists. */
-#define RLK_PROFILE_MAX                                                                            \
-	(16 + RLK_PROFILE_FORMAT_MAX + 2 * RLK_NODES_MAX * (RLK_PROFILE_NAME_MAX + 1))
+#define RLK_PROFILE_MAX (16 + RLK_PROFILE_FORMAT_MAX + 2 * RLK_NODES_MAX * RLK_PROFILE_NODE_MAX)
 
 /* A part of a longer string. It is not terminated. */
 struct rlk_word {
@@ -73,6 +82,7 @@ struct rlk_profile_node {
 
 /* A parsed profile, which points into its text. */
 struct rlk_profile {
+	bool only_voters; /* Its other settings may differ intentionally. */
 	uint32_t max_ttl_ms;
 	struct rlk_word key_format;
 	unsigned node_count;
@@ -87,6 +97,10 @@ char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
  * the first node of the second list, and ',' otherwise. @host is the name of this machine, already
  * percent-encoded. */
 char *rlk_profile_add(char *end, char before, const char *address, const char *host);
+/* Like rlk_profile_add(), for the third voter of a Cluster. */
+char *rlk_profile_add_third_voter(char *end, char before, const char *address, const char *host);
+/* Returns @key_format as a profile has it. The result points into @buffer. */
+struct rlk_word rlk_profile_format(char buffer[RLK_PROFILE_FORMAT_MAX + 1], const char *key_format);
 
 /* Parses a profile. Returns false if @line is malformed. */
 bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len);
@@ -120,7 +134,10 @@ enum rlk_difference {
 	RLK_DIFFERENT_MAX_TTL = 4,
 	/* The profiles are compatible, but the lists are not identical, so the clients are at
 	 * different steps of a change of servers. */
-	RLK_DIFFERENT_STEP = 8
+	RLK_DIFFERENT_STEP = 8,
+	/* Replaces RLK_DIFFERENT_NODES if one client has three voters in a Cluster, and the other
+	 * has only one of them. */
+	RLK_DIFFERENT_VOTERS = 16
 };
 
 /* Formats an identity, such as "host=web2/pid=4711/user=bob/for=backup.sh/id=...", for messages. */
