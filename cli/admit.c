@@ -15,6 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Even an admitted group waits 3 s, plus the allowance for clock drift. */
+#define GROUP_WAIT_MS 3100
+
 static bool shows_error(const struct inspection_node *node)
 {
 	return !node->can_vote && node->state != REDLOCK_NODE_CONNECTING && node->error[0] != '\0';
@@ -30,6 +33,11 @@ static const char *say(const struct inspection_node *node)
 	}
 	if (node->state == REDLOCK_NODE_CONNECTING) {
 		return "some nodes have not answered, and may already be in use";
+	}
+	if (node->group.kind != GROUP_NONE) {
+		return "is not new, because its master was already in use or has changed: the "
+		       "group "
+		       "will vote after the startup delay, which 'redlock status' shows";
 	}
 	return "may have forgotten locks: it will vote when its restart guard expires";
 }
@@ -72,6 +80,20 @@ static int report(const struct args *args, const struct inspection *inspection)
 	return out_flush() || code != CODE_OK ? code : CODE_OUTPUT;
 }
 
+/* Returns the time until the admitted groups vote. */
+static uint64_t group_wait_ms(const struct inspection *inspection)
+{
+	uint64_t longest = 0;
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
+		if (node->group.kind != GROUP_NONE && node->state == REDLOCK_NODE_UP &&
+		    node->guard_ms <= GROUP_WAIT_MS && node->guard_ms > longest) {
+			longest = node->guard_ms;
+		}
+	}
+	return longest;
+}
+
 static int look(const struct args *args, struct inspection *inspection)
 {
 	struct session session;
@@ -80,6 +102,11 @@ static int look(const struct args *args, struct inspection *inspection)
 		return code;
 	}
 	inspection_take(inspection, &session, NULL);
+	for (uint64_t ms; (ms = group_wait_ms(inspection)) > 0;) {
+		out_detail(NULL, "waiting until no client can trust a former master");
+		session_pause(&session, ms);
+		inspection_take(inspection, &session, NULL);
+	}
 	session_close(&session);
 	if (inspection->status != 0) {
 		out_note(NULL, "%s", redlock_strerror(inspection->status));

@@ -18,7 +18,7 @@ cli_parts = static_library('cli_parts',
   'output/json.c', 'output/output.c',
   'run/deadlines.c', 'run/metrics.c', 'run/min_hold.c', 'run/once.c',
   'run/reload.c', 'run/run.c',
-  'status/holder.c', 'status/status.c', 'status/warnings.c',
+  'status/groups.c', 'status/holder.c', 'status/status.c', 'status/warnings.c',
   redlock_text_sources,
   c_args: cli_c_args,
   dependencies: [redlock_dep, uv_dep])

@@ -15,7 +15,7 @@ redlock_text_sources = files(
 # What every platform has, WebAssembly included.
 redlock_sources = redlock_text_sources + files(
   'lock/handle.c', 'lock/lock.c', 'lock/permit.c', 'lock/semaphore.c',
-  'inspect/find_clients.c', 'inspect/inspect.c', 'inspect/peek.c',
+  'inspect/find_clients.c', 'inspect/group_status.c', 'inspect/inspect.c', 'inspect/peek.c',
   'client/causes.c', 'client/client.c', 'client/close.c', 'client/credentials_files.c', 'client/drain.c',
   'client/error_from_text.c', 'client/explain.c', 'client/health.c', 'client/identity.c',
   'client/loop.c', 'client/memory.c', 'client/nodes.c', 'client/ports.c', 'client/report.c',

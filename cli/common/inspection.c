@@ -9,6 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A witness fails after the connect timeout of 2 s, but may have been discovered late. */
+#define WITNESSES_WAIT_MS 3000
+#define WITNESSES_PAUSE_MS 20
+
 bool is_readers_token(const char *owner, size_t length)
 {
 	return length == strlen(REDLOCK_OWNER_READERS) &&
@@ -66,6 +70,66 @@ static void copy_node(struct inspection_node *node, const struct redlock_node_st
 	}
 }
 
+static void copy_group(struct inspection_group *group, const struct redlock_group_status *from)
+{
+	*group = (struct inspection_group){
+		.kind = strcmp(from->kind, "sentinel") == 0 ? GROUP_SENTINEL : GROUP_CLUSTER,
+		.has_replica = from->has_replica,
+		.first_voter = from->first_voter,
+		.total = from->total,
+		.quorum = from->quorum,
+		.agree = from->agree,
+	};
+	out_escape_string(group->master, sizeof group->master, from->master);
+	for (size_t i = 0; i < from->witness_count; i++) {
+		group->answering += from->witnesses[i].error_code == REDLOCK_NODE_ERROR_NONE;
+		group->connecting += from->witnesses[i].error_code == REDLOCK_NODE_ERROR_CONNECTING;
+	}
+}
+
+/* Returns false without memory. */
+static bool copy_witnesses(struct witnesses *witnesses, const struct redlock_group_status *group)
+{
+	witnesses->at = calloc(group->witness_count, sizeof *witnesses->at);
+	while (witnesses->at != NULL && witnesses->count < group->witness_count) {
+		const struct redlock_witness_status *from = &group->witnesses[witnesses->count];
+		struct inspection_witness *witness = &witnesses->at[witnesses->count++];
+		out_escape_string(witness->address, sizeof witness->address, from->address);
+		out_escape_string(witness->master, sizeof witness->master, from->master);
+		out_escape_string(witness->error, sizeof witness->error, from->error);
+		witness->epoch = from->epoch;
+		witness->error_code = from->error_code;
+	}
+	return witnesses->count == group->witness_count;
+}
+
+void witnesses_free(struct witnesses witnesses[REDLOCK_NODES_MAX])
+{
+	for (size_t i = 0; i < REDLOCK_NODES_MAX; i++) {
+		free(witnesses[i].at);
+		witnesses[i] = (struct witnesses){0};
+	}
+}
+
+/* Where the answer goes. */
+struct target {
+	struct inspection *inspection;
+	struct witnesses *witnesses; /* May be NULL. */
+};
+
+static void copy_groups(const struct target *to, const struct redlock_inspection *from)
+{
+	for (size_t i = 0; i < from->node_count; i++) {
+		if (from->groups[i] == NULL) {
+			continue;
+		}
+		copy_group(&to->inspection->nodes[i].group, from->groups[i]);
+		if (to->witnesses != NULL && !copy_witnesses(&to->witnesses[i], from->groups[i])) {
+			to->inspection->status = REDLOCK_ENOMEM;
+		}
+	}
+}
+
 static uint64_t early_ms_of(struct redlock_client *client, size_t index,
 			    const struct inspection_node *node)
 {
@@ -91,7 +155,8 @@ static void add_to_sets(struct inspection *inspection, size_t index)
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *from, void *data)
 {
-	struct inspection *inspection = data;
+	const struct target *target = data;
+	struct inspection *inspection = target->inspection;
 	inspection->done = true;
 	inspection->status = status;
 	if (status != 0 || from == NULL) {
@@ -116,19 +181,55 @@ static void on_inspected(struct redlock_client *client, int status,
 			abbreviate(node, &from->nodes[i]);
 		}
 	}
+	copy_groups(target, from);
 }
 
-void inspection_take(struct inspection *inspection, struct session *session, const char *name)
+static void take(struct target target, struct session *session, const char *name)
 {
+	struct inspection *inspection = target.inspection;
 	*inspection = (struct inspection){.exposed = credentials_exposed(session->args),
 					  .remaining_ms = -1};
 	int status = redlock_inspect(session->client, name, name != NULL ? strlen(name) : 0,
-				     on_inspected, inspection);
+				     on_inspected, &target);
 	if (status != 0) {
 		inspection->status = status;
 		return;
 	}
 	session_run(session, &inspection->done);
+	if (session->args->client.mismatch == REDLOCK_MISMATCH_IGNORE) {
+		inspection->mismatch[0] = '\0'; /* On a Cluster, the client has looked anyway. */
+	}
+}
+
+void inspection_take(struct inspection *inspection, struct session *session, const char *name)
+{
+	take((struct target){inspection, NULL}, session, name);
+}
+
+static bool awaits_a_group(const struct inspection *inspection)
+{
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		const struct inspection_node *node = &inspection->nodes[i];
+		if (node->group.connecting > 0 ||
+		    (node->group.kind != GROUP_NONE && node->state == REDLOCK_NODE_CONNECTING)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void inspection_take_with_witnesses(struct inspection *inspection, struct session *session,
+				    const char *name, struct witnesses witnesses[REDLOCK_NODES_MAX])
+{
+	uint64_t until_ms = uv_now(&session->loop) + WITNESSES_WAIT_MS;
+	for (;;) {
+		witnesses_free(witnesses);
+		take((struct target){inspection, witnesses}, session, name);
+		if (!awaits_a_group(inspection) || uv_now(&session->loop) >= until_ms) {
+			return;
+		}
+		session_pause(session, WITNESSES_PAUSE_MS);
+	}
 }
 
 struct slots {
@@ -164,6 +265,20 @@ bool inspection_has_free_permit(struct session *session, const char *name, unsig
 }
 
 /* ---- What the answers mean ------------------------------------------------------------------- */
+
+const struct inspection_node *inspection_twin(const struct inspection *inspection,
+					      const struct inspection_node *node)
+{
+	size_t number = (size_t)(node - inspection->nodes) + 1;
+	for (size_t i = 0; i < inspection->node_count && inspection->majority.list_count > 1; i++) {
+		const struct inspection_node *other = &inspection->nodes[i];
+		if ((node->same_as == i + 1 || other->same_as == number) &&
+		    (node->group.kind == GROUP_NONE) != (other->group.kind == GROUP_NONE)) {
+			return other;
+		}
+	}
+	return NULL;
+}
 
 bool inspection_is_connected(const struct inspection_node *node)
 {

@@ -10,6 +10,32 @@
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
+enum group_kind { GROUP_NONE, GROUP_SENTINEL, GROUP_CLUSTER };
+
+/* As in struct redlock_group_status. */
+struct inspection_group {
+	enum group_kind kind;
+	char master[256];
+	bool has_replica;
+	size_t first_voter;
+	size_t total, quorum, agree;
+	size_t answering, connecting; /* Numbers of witnesses. */
+};
+
+struct inspection_witness {
+	char address[256];
+	char master[256];
+	uint64_t epoch;
+	char error[256];
+	enum redlock_node_error error_code;
+};
+
+/* The witnesses of one node. */
+struct witnesses {
+	size_t count;
+	struct inspection_witness *at;
+};
+
 struct inspection_node {
 	char address[256];
 	char product[32];
@@ -36,6 +62,7 @@ struct inspection_node {
 	int64_t clock_ahead_ms;
 	unsigned same_as; /* Counts from 1. */
 	unsigned unseen;
+	struct inspection_group group;
 };
 
 /* What the library concludes from the answers about a resource. */
@@ -65,6 +92,12 @@ struct inspection {
 /* Ask all nodes, and run the loop until they have answered or will not.
  * @name may be NULL. */
 void inspection_take(struct inspection *inspection, struct session *session, const char *name);
+/* Like inspection_take(), but also waits for slow witnesses, and replaces the contents of
+ * @witnesses, which must be zeroed before the first call. */
+void inspection_take_with_witnesses(struct inspection *inspection, struct session *session,
+				    const char *name,
+				    struct witnesses witnesses[REDLOCK_NODES_MAX]);
+void witnesses_free(struct witnesses witnesses[REDLOCK_NODES_MAX]);
 
 /* Does the library call one of the slots of the semaphore @name free? Runs the loop. */
 bool inspection_has_free_permit(struct session *session, const char *name, unsigned permits);
@@ -72,6 +105,10 @@ bool inspection_has_free_permit(struct session *session, const char *name, unsig
 /* Is @owner the value that stands for the readers of a shared lock? */
 bool is_readers_token(const char *owner, size_t length);
 
+/* While clients move from a master's own URL to that of its group, one of the two nodes votes for
+ * both. Returns the other node of such a pair, or NULL. */
+const struct inspection_node *inspection_twin(const struct inspection *inspection,
+					      const struct inspection_node *node);
 /* Has the node completed the login? */
 bool inspection_is_connected(const struct inspection_node *node);
 /* How many clients wait in the resource's queue: the largest count of any node. -1: too few nodes

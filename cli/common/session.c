@@ -56,12 +56,24 @@ static void on_trace(struct redlock_client *client, const char *line, void *data
 	fprintf(stderr, "redlock: trace: %s\n", line);
 }
 
+static bool lists_a_cluster(const struct rlk_node_list *nodes)
+{
+	size_t i = 0;
+	while (i < nodes->count && strcasestr(nodes->urls[i], "+cluster://") == NULL) {
+		i++;
+	}
+	return i < nodes->count;
+}
+
 static void choose_options(struct redlock_options *options, const struct args *args)
 {
 	*options = args->client;
 	options->client_name = "redlock";
-	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. */
-	if (!(args->verb->options & OPTIONS_TTL) && options->mismatch != REDLOCK_MISMATCH_IGNORE) {
+	/* Verbs without a TTL acquire no lease, and so are no danger to other clients. On a
+	 * Cluster, even "ignore" would record their number of voters, which could stop those
+	 * clients. */
+	if (!(args->verb->options & OPTIONS_TTL) &&
+	    (options->mismatch != REDLOCK_MISMATCH_IGNORE || lists_a_cluster(&args->nodes))) {
 		options->mismatch = REDLOCK_MISMATCH_LOOK;
 	}
 	if (args->vouches) {
@@ -127,6 +139,7 @@ static void on_warning(struct redlock_client *client, const struct redlock_warni
 	(void)client;
 	switch (warning->kind) {
 	case REDLOCK_WARNING_MISMATCH:
+	case REDLOCK_WARNING_WITNESSES:
 		warn_about_lock(session, warning->text);
 		break;
 	case REDLOCK_WARNING_EVICTION:
@@ -218,6 +231,27 @@ void session_run(struct session *session, const bool *done)
 	while (!*done) {
 		uv_run(&session->loop, UV_RUN_ONCE);
 	}
+}
+
+static void on_pause_closed(uv_handle_t *timer)
+{
+	*(bool *)timer->data = true;
+}
+
+static void on_pause_over(uv_timer_t *timer)
+{
+	uv_close((uv_handle_t *)timer, on_pause_closed);
+}
+
+void session_pause(struct session *session, uint64_t ms)
+{
+	bool over = false;
+	uv_timer_t timer;
+	uv_timer_init(&session->loop, &timer);
+	timer.data = &over;
+	uv_update_time(&session->loop);
+	uv_timer_start(&timer, on_pause_over, ms, 0);
+	session_run(session, &over);
 }
 
 static void on_closed(struct redlock_client *client, int status, const void *unused, void *data)

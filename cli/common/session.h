@@ -9,8 +9,9 @@
 
 /* ---- The loop and the client: session.c ------------------------------------------------------ */
 
-/* The library issues up to 64 warnings about mismatches, and two others are postponed. */
-#define POSTPONED_MAX 66
+/* The library issues up to 64 warnings each about mismatches and witnesses, and two others are
+ * postponed. */
+#define POSTPONED_MAX 130
 
 struct session {
 	uv_loop_t loop;
@@ -39,6 +40,9 @@ void session_show_warnings(struct session *session);
 
 /* Run the loop until *@done. */
 void session_run(struct session *session, const bool *done);
+
+/* Run the loop for @ms. */
+void session_pause(struct session *session, uint64_t ms);
 
 /* Close the client, which releases all that it holds or may hold, and the loop. The verb's own
  * handles have to be closing already. */

@@ -61,7 +61,7 @@ bool out_flush(void);
 /* ---- Tables ---------------------------------------------------------------------------------- */
 
 #define TABLE_COLUMNS_MAX 10
-#define TABLE_ROWS_MAX 40
+#define TABLE_ROWS_MAX 200
 
 struct table {
 	size_t columns;

@@ -19,6 +19,7 @@ struct view {
 	const char *name;
 	const char *partner; /* An earlier name that was locked together with this one, or NULL. */
 	struct inspection inspection;
+	struct witnesses witnesses[REDLOCK_NODES_MAX];
 	struct holder holder;
 	struct clients clients;
 	struct clock_rates clocks;
@@ -94,6 +95,15 @@ static void add_node(struct table *table, const struct inspection_node *node, bo
 	table_add(table, list != NULL ? cells : cells + 1);
 }
 
+/* A master that one list names by its address, and the other by its group, votes in both. */
+static void add_twin(struct table *table, const struct inspection_node *node,
+		     const struct inspection_node *twin, bool named)
+{
+	struct inspection_node shown = node->same_as > 0 ? *twin : *node;
+	memcpy(shown.address, node->address, sizeof shown.address);
+	add_node(table, &shown, named, node < twin ? "old" : "new");
+}
+
 /* Whether clients queue or poll, and how many are in the queue. */
 static void print_waiting(const struct inspection *inspection, int64_t in_line)
 {
@@ -126,8 +136,14 @@ static void print_nodes(const struct inspection *inspection, bool named)
 	table_init(&table, (named ? 9 : 7) + (size_t)listed);
 	table_add(&table, (named ? named_head : head) + !listed);
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		add_node(&table, &inspection->nodes[i], named,
-			 listed ? majority_list_name(&inspection->majority, i) : NULL);
+		const struct inspection_node *node = &inspection->nodes[i];
+		const struct inspection_node *twin = inspection_twin(inspection, node);
+		if (twin != NULL) {
+			add_twin(&table, node, twin, named);
+		} else {
+			add_node(&table, node, named,
+				 listed ? majority_list_name(&inspection->majority, i) : NULL);
+		}
 	}
 	table_write(&table, stdout);
 }
@@ -190,7 +206,8 @@ static void holder_json(struct json *json, const struct holder *holder, const ch
 	json_int(json, "remaining_ms", holder->remaining_ms);
 }
 
-static void node_json(struct json *json, const struct inspection_node *node, bool named)
+static void node_json(struct json *json, const struct inspection_node *node,
+		      const struct witnesses *witnesses, bool named)
 {
 	json_open(json, NULL, '{');
 	json_string(json, "address", node->address);
@@ -215,6 +232,7 @@ static void node_json(struct json *json, const struct inspection_node *node, boo
 		json_int(json, "remaining_ms", node->held ? node->remaining_ms : -1);
 		json_int(json, "in_line", node->in_line);
 	}
+	group_json(json, &node->group, witnesses);
 	json_close(json, '{');
 }
 
@@ -247,7 +265,7 @@ static void print_json(const struct view *view, int code)
 	}
 	json_open(&json, "nodes", '[');
 	for (size_t i = 0; i < inspection->node_count; i++) {
-		node_json(&json, &inspection->nodes[i], name != NULL);
+		node_json(&json, &inspection->nodes[i], &view->witnesses[i], name != NULL);
 	}
 	json_close(&json, '[');
 	warnings_json(&json, view);
@@ -333,7 +351,11 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 {
 	view->name = name;
 	view->clients = (struct clients){0};
-	inspection_take(&view->inspection, session, name);
+	if (args->manner.quiet && !args->manner.json) {
+		inspection_take(&view->inspection, session, name);
+	} else {
+		inspection_take_with_witnesses(&view->inspection, session, name, view->witnesses);
+	}
 	if (view->inspection.status == REDLOCK_EINVAL) {
 		return out_usage("status", "NAME: longer than 64 KiB");
 	}
@@ -396,6 +418,7 @@ static int print_all(const struct args *args, struct session *session, struct vi
 			watch_turn_page();
 		}
 		print_nodes(&nodes, names == 1);
+		groups_print(&nodes, view->witnesses);
 	} else if (args->manner.json && goes_on(code)) {
 		warnings_measure_clocks(&view->clocks, args, &nodes);
 	}
@@ -431,6 +454,7 @@ static int look(const struct args *args, struct session *session)
 		out_note(NULL, "out of memory");
 	} else {
 		code = print_all(args, session, view, leases);
+		witnesses_free(view->witnesses);
 	}
 	free(view);
 	free(leases);

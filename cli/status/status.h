@@ -1,4 +1,4 @@
-/* status.h - what the verb status concludes from an inspection: the holder, and warnings. */
+/* status.h - what the verb status concludes from an inspection: holder, groups and warnings. */
 #ifndef CLI_STATUS_STATUS_H
 #define CLI_STATUS_STATUS_H
 
@@ -30,6 +30,19 @@ void holder_doubt_permits(struct holder *holder, const struct inspection *inspec
 const char *holder_state_name(enum holder_state state);
 /* Exit code for status --free. A lock that is being acquired is not free. */
 int holder_code(const struct holder *holder);
+
+/* ---- Sentinel groups and Clusters ------------------------------------------------------------ */
+
+/* "Sentinels" or "Cluster servers". */
+const char *group_witnesses_name(const struct inspection_group *group);
+/* The set of nodes whose group has the node @first as its first voter. */
+uint32_t group_voters(const struct inspection *inspection, size_t first);
+/* For each group, a line for each master and a table of the witnesses. */
+void groups_print(const struct inspection *inspection,
+		  const struct witnesses witnesses[REDLOCK_NODES_MAX]);
+/* The member "group" of a node, unless it is a single server. */
+void group_json(struct json *json, const struct inspection_group *group,
+		const struct witnesses *witnesses);
 
 /* ---- Warnings -------------------------------------------------------------------------------- */
 

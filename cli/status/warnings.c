@@ -76,25 +76,43 @@ static bool is_suspect(const struct inspection_node *node)
 	       node->rtt_us <= RTT_MAX_US;
 }
 
-static struct reading read_clock(const struct args *args, size_t node)
+static bool has_groups(const struct inspection *inspection)
+{
+	size_t i = 0;
+	while (i < inspection->node_count && inspection->nodes[i].group.kind == GROUP_NONE) {
+		i++;
+	}
+	return i < inspection->node_count;
+}
+
+static void keep_only(struct args *args, size_t node)
+{
+	args->nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, node)}, .count = 1};
+	if (args->credentials.count > 1) {
+		args->credentials.paths[0] = args->credentials.paths[node];
+		args->credentials.count = 1;
+	}
+}
+
+/* With groups, a node need not have a URL of its own, so the client gets the whole list. */
+static struct reading read_clock(const struct args *args, size_t node, bool with_groups)
 {
 	struct reading reading = {.opened_ms = read_ms(CLI_CLOCK)};
 	struct args alone = *args;
 	struct session session;
 	struct inspection *inspection = malloc(sizeof *inspection);
-	alone.nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, node)}, .count = 1};
-	if (args->credentials.count > 1) {
-		alone.credentials.paths[0] = args->credentials.paths[node];
-		alone.credentials.count = 1;
+	if (!with_groups) {
+		keep_only(&alone, node);
+		node = 0;
 	}
 	if (inspection != NULL && session_open(&session, &alone) == 0) {
 		inspection_take(inspection, &session, NULL);
 		reading.ended_ms = read_ms(CLI_CLOCK);
 		/* The library compares with the wall clock here, which may be set in between. */
-		reading.ahead_ms = (double)inspection->nodes[0].clock_ahead_ms +
+		reading.ahead_ms = (double)inspection->nodes[node].clock_ahead_ms +
 				   read_ms(CLOCK_REALTIME) - reading.ended_ms;
-		reading.taken =
-			inspection->status == 0 && inspection_is_connected(&inspection->nodes[0]);
+		reading.taken = inspection->status == 0 &&
+				inspection_is_connected(&inspection->nodes[node]);
 		session_close(&session);
 	}
 	free(inspection);
@@ -127,7 +145,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 		if (is_suspect(&inspection->nodes[i])) {
 			out_detail(NULL, "%s: its clock is off; reading it twice more",
 				   inspection->nodes[i].address);
-			first[i] = read_clock(args, i);
+			first[i] = read_clock(args, i, has_groups(inspection));
 			any = any || first[i].taken;
 		}
 	}
@@ -136,7 +154,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (first[i].taken) {
-			struct reading second = read_clock(args, i);
+			struct reading second = read_clock(args, i, has_groups(inspection));
 			clocks->faster[i] = compare(&first[i], &second);
 		}
 	}
@@ -162,12 +180,33 @@ static void look_at_number(struct warnings *warnings, const struct redlock_list 
 	}
 }
 
-static void look_at_numbers(struct warnings *warnings, const struct majority *majority)
+/* Returns the only node of list number @index, or NULL if it has several. */
+static const struct inspection_node *find_only(const struct inspection *inspection, size_t index)
 {
-	for (size_t i = 0; i < majority->list_count; i++) {
-		const char *which = i == 0 ? "old " : "new ";
-		look_at_number(warnings, &majority->lists[i],
-			       majority->list_count > 1 ? which : "");
+	const struct redlock_list *list = &inspection->majority.lists[index];
+	if (list->node_count != 1) {
+		return NULL;
+	}
+	const struct inspection_node *node = &inspection->nodes[__builtin_ctz(list->nodes)];
+	const struct inspection_node *twin = inspection_twin(inspection, node);
+	return twin != NULL && (twin < node) == (index == 0) ? twin : node;
+}
+
+static void look_at_numbers(struct warnings *warnings, const struct inspection *inspection)
+{
+	struct majority majority = majority_after_guard(&inspection->majority);
+	for (size_t i = 0; i < majority.list_count; i++) {
+		const char *which = majority.list_count == 1 ? "" : i == 0 ? "old " : "new ";
+		const struct inspection_node *only = find_only(inspection, i);
+		if (only == NULL || only->group.kind == GROUP_NONE) {
+			look_at_number(warnings, &majority.lists[i], which);
+			continue;
+		}
+		add(warnings, "",
+		    "one %svoter: every failover stops new locks for --max-ttl plus 3 s; to avoid "
+		    "that, use three or five independent masters%s",
+		    which,
+		    only->group.kind == GROUP_CLUSTER ? ", or voters=3 with three shards" : "");
 	}
 }
 
@@ -249,7 +288,8 @@ static void look_at_rate(struct warnings *warnings, const struct inspection_node
 
 /* ---- Warnings about a server ----------------------------------------------------------------- */
 
-static void look_at_guard(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_guard(struct warnings *warnings, const struct inspection_node *node,
+			  bool in_group)
 {
 	if (node->guard_ms == 0 || node->state == REDLOCK_NODE_BARRED) {
 		return;
@@ -261,10 +301,11 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 		strftime(when, sizeof when, "%H:%M:%S", &parts);
 	}
 	/* admit has to know the server process. */
-	add(warnings, node->address,
-	    "does not vote until %s (%.1f s): it may have restarted and lost locks. "
-	    "Wait%s",
-	    when, (double)node->guard_ms / 1000,
+	add(warnings, node->address, "does not vote until %s (%.1f s): %s. Wait%s", when,
+	    (double)node->guard_ms / 1000,
+	    in_group ? "its master is newly confirmed, and may lack locks that a former master "
+		       "granted"
+		     : "it may have restarted and lost locks",
 	    node->unseen & REDLOCK_UNSEEN_PROCESS
 		    ? " until then"
 		    : "; or, if no lock was ever acquired with this list of nodes, run "
@@ -292,7 +333,8 @@ static void look_at_role(struct warnings *warnings, const struct inspection *ins
 		    "with other servers instead",
 		    node->role);
 	}
-	if (node->same_as > 0 && node->same_as <= inspection->node_count) {
+	if (node->same_as > 0 && node->same_as <= inspection->node_count &&
+	    inspection_twin(inspection, node) == NULL) {
 		add(warnings, node->address,
 		    "is the same server as %s, and has no vote of its own: list each server once",
 		    inspection->nodes[node->same_as - 1].address);
@@ -311,10 +353,11 @@ static void look_at_mode(struct warnings *warnings, const struct inspection_node
 	if (is_sentinel(node) && step != NULL) {
 		add(warnings, node->address, "%s: %s", node->error, step);
 	}
-	if (strcmp(node->mode, "cluster") == 0) {
+	if (strcmp(node->mode, "cluster") == 0 && node->group.kind == GROUP_NONE) {
 		add(warnings, node->address,
-		    "runs in cluster mode, where a whole cluster counts as one server: list only "
-		    "one of its shards, with a hash tag as in --key-format '{redlock}%%s', or use "
+		    "runs in cluster mode, where a whole cluster counts as one server: list it "
+		    "once, "
+		    "with a redis+cluster:// URL, which follows failovers, or use "
 		    "masters that share nothing (cluster-enabled no)");
 	}
 }
@@ -343,7 +386,8 @@ static void look_at_eviction(struct warnings *warnings, const struct inspection_
 
 static void look_at_info(struct warnings *warnings, const struct inspection_node *node)
 {
-	bool process = node->unseen & REDLOCK_UNSEEN_PROCESS;
+	/* Without a run_id, a group cannot vote at all. */
+	bool process = (node->unseen & REDLOCK_UNSEEN_PROCESS) && node->group.kind == GROUP_NONE;
 	bool eviction = node->unseen & REDLOCK_UNSEEN_EVICTION;
 	if ((process || eviction) && lacks(node, "+info")) {
 		add(warnings, node->address,
@@ -368,8 +412,11 @@ static void look_at_info(struct warnings *warnings, const struct inspection_node
 	}
 }
 
-static void look_at_rights(struct warnings *warnings, const struct inspection_node *node)
+static void look_at_disk(struct warnings *warnings, const struct inspection_node *node)
 {
+	if (node->group.kind != GROUP_NONE) {
+		return; /* Durability does not shorten the wait of a group. */
+	}
 	if (has_no_config(node)) {
 		add(warnings, node->address,
 		    "has no CONFIG command, so clients cannot see whether it writes every change "
@@ -379,9 +426,79 @@ static void look_at_rights(struct warnings *warnings, const struct inspection_no
 		    "cannot see whether it writes every change to disk, so it does not vote for a "
 		    "while after a restart: grant +config|get to its ACL user");
 	}
+}
+
+static void look_at_rights(struct warnings *warnings, const struct inspection_node *node)
+{
+	look_at_disk(warnings, node);
 	if ((node->unseen & REDLOCK_UNSEEN_CLOCK) && node->state != REDLOCK_NODE_BARRED) {
 		add(warnings, node->address,
 		    "cannot see its clock: grant +time and +eval to its ACL user");
+	}
+}
+
+/* ---- Warnings about a group ------------------------------------------------------------------ */
+
+static void look_at_witnesses(struct warnings *warnings, const struct inspection_node *node)
+{
+	const struct inspection_group *group = &node->group;
+	const char *name = group_witnesses_name(group);
+	if (group->answering == 0 || node->error_code == REDLOCK_NODE_ERROR_GROUP_SIZE) {
+		return; /* The node's error says it all. */
+	}
+	if (group->answering < group->total) {
+		size_t missing = group->total - group->answering;
+		add(warnings, node->address,
+		    "%zu of %zu %s %s not answer, and the group cannot vote with fewer than %zu: "
+		    "make them reachable or, if they are gone for good, run %s",
+		    missing, group->total, name, missing == 1 ? "does" : "do", group->quorum,
+		    group->kind == GROUP_SENTINEL ? "SENTINEL RESET on the others, one at a time"
+						  : "CLUSTER FORGET on all the others");
+	}
+	if (group->answering == group->quorum) {
+		add(warnings, node->address,
+		    "tolerates the loss of no %switness: it stops voting if one fails, even if the "
+		    "master is healthy%s",
+		    group->answering < group->total ? "further " : "",
+		    group->total < 3 ? "; run at least three servers" : "");
+	}
+}
+
+static void look_at_shard(struct warnings *warnings, const struct inspection *inspection,
+			  size_t index)
+{
+	static const char *const tags[] = {"{redlock}", "{redlock2}", "{redlock3}"};
+	const struct inspection_node *node = &inspection->nodes[index];
+	uint32_t earlier =
+		group_voters(inspection, node->group.first_voter) & ((UINT32_C(1) << index) - 1);
+	for (size_t i = 0; i < index && node->group.master[0] != '\0'; i++) {
+		if ((earlier >> i & 1) &&
+		    strcmp(inspection->nodes[i].group.master, node->group.master) == 0) {
+			add(warnings, node->address,
+			    "has the same master as %s, so one failover stops all locks: move the "
+			    "slot "
+			    "of %s to a shard that has no voter",
+			    inspection->nodes[i].address, tags[count_nodes(earlier)]);
+			return;
+		}
+	}
+}
+
+static void look_at_group(struct warnings *warnings, const struct inspection *inspection,
+			  size_t index)
+{
+	const struct inspection_node *node = &inspection->nodes[index];
+	if (node->group.first_voter == index) {
+		look_at_witnesses(warnings, node);
+	}
+	look_at_shard(warnings, inspection, index);
+	if (inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_PROCESS) &&
+	    !node->group.has_replica) {
+		add(warnings, node->address,
+		    "its master has no replica that could take over%s: add one",
+		    node->group.kind == GROUP_CLUSTER
+			    ? ", and by default the whole Cluster stops while one shard is down"
+			    : "");
 	}
 }
 
@@ -391,8 +508,7 @@ void warnings_find(struct warnings *warnings, const struct inspection *inspectio
 		   const struct clock_rates *clocks)
 {
 	warnings->count = 0;
-	struct majority majority = majority_after_guard(&inspection->majority);
-	look_at_numbers(warnings, &majority);
+	look_at_numbers(warnings, inspection);
 	look_at_others(warnings, inspection);
 	if (inspection->exposed != NULL) {
 		add(warnings, "",
@@ -403,11 +519,16 @@ void warnings_find(struct warnings *warnings, const struct inspection *inspectio
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		const struct inspection_node *node = &inspection->nodes[i];
 		look_at_mode(warnings, node);
+		if (node->group.kind != GROUP_NONE) {
+			look_at_group(warnings, inspection, i);
+		}
 		if (!inspection_is_connected(node) || is_sentinel(node)) {
 			continue;
 		}
 		look_at_role(warnings, inspection, node);
-		look_at_guard(warnings, node);
+		look_at_guard(warnings, node,
+			      node->group.kind != GROUP_NONE ||
+				      inspection_twin(inspection, node) != NULL);
 		look_at_refusal(warnings, node);
 		look_at_eviction(warnings, node);
 		look_at_clock(warnings, inspection, node);

@@ -630,7 +630,11 @@ enum redlock_guard {
  * Clients with conflicting settings can hold the same lock at the same time. To detect this, each
  * client records its settings on the nodes and reads those of the other clients, both when it
  * connects and at least every 20 seconds. A conflict can be detected only between clients that
- * connect to at least one common node. */
+ * connect to at least one common node.
+ *
+ * In every mode, a client with a Cluster URL fails with REDLOCK_EMISMATCH while it sees that it has
+ * three voters and another client has one, or the reverse. For that check, it records and reads
+ * settings on the Cluster even with REDLOCK_MISMATCH_IGNORE. */
 enum redlock_mismatch {
 	/* Reports the conflict in the @mismatch member of reports and inspections (see
 	 * redlock_report(3) and redlock_inspect(3)), and issues a warning. */
@@ -1281,6 +1285,46 @@ struct redlock_node_status {
 	const char *lacks;
 };
 
+/* The latest answer of a witness, which is a Sentinel or a server of a Cluster. */
+struct redlock_witness_status {
+	/* The host:port of the witness. */
+	const char *address;
+	/* The host:port of the master that it names, or an empty string. */
+	const char *master;
+	/* The configuration epoch of that master. Witnesses agree only if their epochs do. */
+	uint64_t epoch;
+	/* The reason why the witness does not answer, or an empty string. */
+	const char *error;
+	/* The code of that error. An inspection does not wait for more than a majority, so this is
+	 * REDLOCK_NODE_ERROR_CONNECTING until a witness has answered or failed for the first time.
+	 */
+	enum redlock_node_error error_code;
+};
+
+/* The state of a node that is a Sentinel group, or a voter in a Cluster. */
+struct redlock_group_status {
+	/* The kind of group, which is "sentinel" or "cluster". */
+	const char *kind;
+	/* The host:port of the master, or an empty string if no majority names one. */
+	const char *master;
+	/* True if the master is connected, and had a replica at the time of the handshake. */
+	bool has_replica;
+	/* The index of the group's first node. The three voters of a Cluster have the same value,
+	 * and list the same witnesses in the same order. */
+	size_t first_voter;
+	/* The size of the group, including witnesses that do not answer. */
+	size_t total;
+	/* The number of witnesses that must name the same master. */
+	size_t quorum;
+	/* The largest number of witnesses that currently do. */
+	size_t agree;
+	/* The number of elements in @witnesses. It differs from @total if the address of a witness
+	 * is unknown, or if the URL lists one that has left the group. */
+	size_t witness_count;
+	/* An array with one element for each witness. */
+	const struct redlock_witness_status *witnesses;
+};
+
 /* The result of redlock_inspect(). It is valid only until the callback returns. */
 struct redlock_inspection {
 	/* The number of nodes. */
@@ -1310,9 +1354,12 @@ struct redlock_inspection {
 	uint32_t holder_nodes;
 	/* An array with the error code of each node. */
 	const enum redlock_node_error *error_codes;
+	/* An array with a pointer for each node, which is NULL if the node is a single server. */
+	const struct redlock_group_status *const *groups;
 };
 
-/* The callback that receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. */
+/* The callback that receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. With
+ * a Sentinel or Cluster URL, it can also be REDLOCK_ENOMEM. */
 typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
 				   const struct redlock_inspection *inspection, void *data);
 

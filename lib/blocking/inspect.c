@@ -21,20 +21,22 @@ struct box {
 	size_t used;
 };
 
-static void keep(struct box *box, const void **bytes, size_t len)
+/* Returns the copy, or NULL while the bytes are only counted. */
+static void *keep(struct box *box, const void *bytes, size_t len)
 {
-	if (*bytes != NULL && box->at != NULL) {
-		*bytes = memcpy(box->at + box->used, *bytes, len);
+	const size_t unit = _Alignof(max_align_t);
+	size_t offset = box->used;
+
+	if (bytes == NULL) {
+		return NULL;
 	}
-	box->used += *bytes != NULL ? len : 0;
+	box->used += (len + unit - 1) / unit * unit;
+	return box->at != NULL ? memcpy(box->at + offset, bytes, len) : NULL;
 }
 
 static void keep_text(struct box *box, const char **text)
 {
-	const void *bytes = *text;
-
-	keep(box, &bytes, strlen(*text) + 1);
-	*text = bytes;
+	*text = keep(box, *text, strlen(*text) + 1);
 }
 
 static void keep_node(struct box *box, struct redlock_node_status *node)
@@ -47,59 +49,66 @@ static void keep_node(struct box *box, struct redlock_node_status *node)
 	keep_text(box, &node->mode);
 	keep_text(box, &node->eviction);
 	keep_text(box, &node->lacks);
-	keep(box, &node->owner, node->owner_len);
+	node->owner = keep(box, node->owner, node->owner_len);
 }
 
-_Static_assert(sizeof(struct redlock_inspection) -
-			       offsetof(struct redlock_inspection, error_codes) <=
+static const struct redlock_group_status *keep_group(struct box *box,
+						     struct redlock_group_status group)
+{
+	struct redlock_witness_status *copies =
+		keep(box, group.witnesses, group.witness_count * sizeof *copies);
+	size_t i;
+
+	for (i = 0; i < group.witness_count; i++) {
+		struct redlock_witness_status witness = group.witnesses[i];
+
+		keep_text(box, &witness.address);
+		keep_text(box, &witness.master);
+		keep_text(box, &witness.error);
+		if (copies != NULL) {
+			copies[i] = witness;
+		}
+	}
+	group.witnesses = copies;
+	keep_text(box, &group.kind);
+	keep_text(box, &group.master);
+	return keep(box, &group, sizeof group);
+}
+
+_Static_assert(sizeof(struct redlock_inspection) - offsetof(struct redlock_inspection, groups) <=
 		       sizeof(uint64_t),
 	       "an inspection has a new member: if it is a pointer, copy what it points to");
 
-static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
+/* The inspection itself comes first in the box, so that free() releases everything. */
+static struct redlock_inspection *keep_inspection(struct box *box, struct redlock_inspection all)
 {
-	struct redlock_inspection *copy;
-	struct redlock_node_status node, *nodes;
-	struct redlock_holder *holder;
-	struct redlock_list *lists;
-	enum redlock_node_error *codes;
-	bool *can_vote;
-	struct box box = {0};
-	const char *mismatch = lent->mismatch;
+	struct redlock_inspection *copy = keep(box, &all, sizeof all);
+	const struct redlock_group_status *groups[REDLOCK_NODES_MAX] = {0};
+	struct redlock_node_status nodes[REDLOCK_NODES_MAX] = {0};
 	size_t i;
 
-	keep_text(&box, &mismatch);
-	for (i = 0; i < lent->node_count; i++) {
-		node = lent->nodes[i];
-		keep_node(&box, &node);
+	for (i = 0; i < all.node_count; i++) {
+		nodes[i] = all.nodes[i];
+		keep_node(box, &nodes[i]);
+		groups[i] = all.groups[i] != NULL ? keep_group(box, *all.groups[i]) : NULL;
 	}
-	copy = malloc(sizeof *copy + sizeof *holder +
-		      lent->node_count * (sizeof *nodes + sizeof *codes + sizeof *can_vote) +
-		      lent->list_count * sizeof *lists + box.used);
-	if (copy == NULL) {
-		return NULL;
-	}
-	nodes = (struct redlock_node_status *)(copy + 1);
-	holder = (struct redlock_holder *)(nodes + lent->node_count);
-	lists = (struct redlock_list *)(holder + 1);
-	codes = (enum redlock_node_error *)(lists + lent->list_count);
-	can_vote = (bool *)(codes + lent->node_count);
-	box = (struct box){.at = (char *)(can_vote + lent->node_count)};
-	for (i = 0; i < lent->node_count; i++) {
-		nodes[i] = lent->nodes[i];
-		codes[i] = lent->error_codes[i];
-		can_vote[i] = lent->can_vote[i];
-		keep_node(&box, &nodes[i]);
-	}
-	memcpy(lists, lent->lists, lent->list_count * sizeof *lists);
-	keep_text(&box, &mismatch);
-	*copy = *lent;
-	copy->mismatch = mismatch;
-	copy->holder = lent->holder != NULL ? memcpy(holder, lent->holder, sizeof *holder) : NULL;
-	copy->nodes = nodes;
-	copy->lists = lists;
-	copy->can_vote = can_vote;
-	copy->error_codes = codes;
-	return copy;
+	all.nodes = keep(box, nodes, all.node_count * sizeof *nodes);
+	all.groups = keep(box, groups, sizeof groups);
+	all.can_vote = keep(box, all.can_vote, all.node_count * sizeof *all.can_vote);
+	all.error_codes = keep(box, all.error_codes, all.node_count * sizeof *all.error_codes);
+	all.lists = keep(box, all.lists, all.list_count * sizeof *all.lists);
+	all.holder = keep(box, all.holder, sizeof *all.holder);
+	keep_text(box, &all.mismatch);
+	return copy != NULL ? memcpy(copy, &all, sizeof all) : NULL;
+}
+
+static struct redlock_inspection *copy_of(const struct redlock_inspection *lent)
+{
+	struct box box = {0};
+
+	keep_inspection(&box, *lent);
+	box = (struct box){.at = malloc(box.used)};
+	return keep_inspection(&box, *lent);
 }
 
 static void on_inspected(struct redlock_client *client, int status,

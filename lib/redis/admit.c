@@ -89,6 +89,16 @@ static bool says(const redisReply *reply, const char *word)
 	       strcmp(reply->element[0]->str, word) == 0;
 }
 
+static void finish_admitted(struct rlk_link *link, const redisReply *reply)
+{
+	link->login.admitted = true;
+	if (link->url.group == RLK_URL_CLUSTER) {
+		rlk_restart_guard_by_script(link); /* It also compares the numbers of voters. */
+	} else {
+		rlk_restart_guard_on_reply(link, reply);
+	}
+}
+
 static void on_judged(redisAsyncContext *ac, void *r, void *data)
 {
 	const redisReply *reply = r;
@@ -103,17 +113,19 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 	} else if (says(reply, "new")) {
 		look(link, "0");
 	} else if (says(reply, "used")) {
-		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
-				   "was restarted since it was first used, and may have forgotten "
-				   "locks: it will vote once they have expired");
+		rlk_node_error_set(
+			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
+			"%s, and may have forgotten locks: it will vote once they have expired",
+			link->url.group != RLK_URL_SERVER
+				? "has a new or restarted master"
+				: "was restarted since it was first used");
 		refuse(link);
 	} else if (says(reply, "votes")) {
 		link->login.not_new = true;
 		rlk_restart_guard_by_script(link);
 		decide(link->all);
 	} else {
-		link->login.admitted = true;
-		rlk_restart_guard_on_reply(link, reply);
+		finish_admitted(link, reply);
 	}
 }
 
