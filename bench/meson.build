@@ -65,3 +65,14 @@ if is_variable('chaos_proxy')
 		timeout: 600,
 	)
 endif
+
+if have_tests and have_cli and have_examples
+	test(
+		'benchmarks run on groups',
+		python,
+		args: [files('test_groups.py'), meson.project_build_root()],
+		depends: [redlock_bench, redlock_tool, shards],
+		suite: 'bench',
+		timeout: 300,
+	)
+endif

@@ -461,4 +461,5 @@ def main():
                 test(testbed)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,101 @@
+"""The benchmarks run on Sentinel groups and Clusters; never how fast.
+
+usage: test_groups.py BUILD
+"""
+
+import collections
+import itertools
+import json
+import re
+import sys
+
+# This comes first, because it sets the build directory and the path of the other modules.
+from test_bench import BENCH, SECRET, bench, bounds, clients, converse, documented, tables
+
+from groups import Cluster, SentinelGroup
+from servers import running, supports
+
+SKIP = 77
+
+
+def commands_in_cycles(group, count):
+    """What the master receives from the connection that locks, after the warm-up."""
+    master = group.master()
+    with master.connect() as monitor:
+        moments = {"begin": lambda: monitor.ask("MONITOR"), "end": lambda: master.ask("ECHO", "end")}
+        assert converse([BENCH, "ours", group.url(), f"cycles={count}"], moments)["errors"] == 0
+        lines = itertools.takewhile(lambda line: '"ECHO"' not in line, iter(monitor.reply, None))
+        sent = re.findall(r'\[0 (127\S+)\] "(\w+)"', "\n".join(lines))
+    (client,) = {client for client, command in sent if command == "SET"}
+    return collections.Counter(command for sender, command in sent if sender == client)
+
+
+def test_an_acquire_and_a_release_are_one_command_each(groups):
+    for group in groups:
+        commands = commands_in_cycles(group, 200)
+        # The benchmark inspects the nodes after its last cycle.
+        assert commands.pop("PING", 0) <= 1 and commands.pop("SET") in (200, 201), commands
+        assert commands == {"EVALSHA": 200}, commands
+
+
+def test_new_groups_are_measured_without_the_baseline(groups):
+    for url in (*(group.url() for group in groups), groups[1].url(voters=3)):
+        measured, notes = clients(url)
+        assert measured == ["libredlock"] and "Sentinel or Cluster" in " ".join(notes)
+
+
+def test_a_group_is_one_node_in_every_list_syntax(groups):
+    with running(1) as (server,):
+        urls = [*(group.url() for group in groups), server.url]
+        for words in ([",".join(urls)], urls, [json.dumps(urls)]):
+            said = bench("--quick", "--json", "--in-flight", "1", "--nodes", *words)
+            assert [node["available"] for node in json.loads(said.stdout)["servers"]] == [True] * 3
+
+
+def test_every_mode_for_given_nodes_accepts_a_group(groups):
+    for group, mode in itertools.product(groups, ("load", "steps", "contend", "growth", "python")):
+        said = bench(mode, "--quick", "--processes", "2", "--waiters", "4", "--nodes", group.url())
+        assert said.returncode == 0 and "errors" not in said.stderr, mode
+
+
+def test_a_torn_url_is_refused_without_its_passwords(groups):
+    for group in groups:
+        for words in (group.url().split(","), group.url().replace(",", ", ").split()):
+            assert bench("--quick", "--nodes", *words).returncode != 0
+    assert bench(groups[0].url().split(",")[-1]).returncode != 0
+
+
+def test_group_urls_are_compared_with_plain_ones(groups):
+    assert len(documented(bench("groups", "--quick"))) == 1
+    assert "starts its own servers" in bench("groups", "--nodes", groups[0].url()).stderr
+
+
+def test_the_commands_per_shard_fall_in_proportion(_groups):
+    said = bench("shards", "--quick")
+    assert len(documented(said)) == 1
+    for row in next(tables(said.stdout))[1:]:
+        assert 0.95 <= int(row[0]) * float(row[3]) <= 1.1, row
+
+
+def test_a_crash_stops_locks_for_the_longest_ttl_and_three_seconds(_groups):
+    said = bench("failover", "--quick")
+    assert len(documented(said)) == 1
+    for *_, max_ttl_s, wait, survived in next(tables(said.stdout))[1:]:
+        assert bounds(wait)[1] > (int(max_ttl_s) + 3) * 1e6 and survived == "0 of 1"
+
+
+def main():
+    if not supports("Sentinel users"):
+        print("skipped: Sentinel groups need Redis 6.2")
+        sys.exit(SKIP)
+    with (
+        SentinelGroup(password=SECRET, sentinel_password=f"{SECRET},2") as sentinels,
+        Cluster(password=SECRET) as cluster,
+    ):
+        for name, test in list(globals().items()):
+            if name.startswith("test_"):
+                print(f"# {name}", flush=True)
+                test((sentinels, cluster))
+
+
+main()
