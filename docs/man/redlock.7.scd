@@ -44,6 +44,14 @@ only one server, it votes early only if it is on the same machine as the client.
 On disposable test servers, you can shorten the delay by setting *max-ttl* to
 10s in all clients.
 
+## Sentinel and Cluster
+
+A URL that begins with *redis+sentinel://* or *redis+cluster://* names a whole
+group, and clients follow its failovers. Its master votes only while a majority
+of the Sentinels, or of the Cluster's servers, confirms it. The startup delay is
+3 seconds longer, and applies in full on first use and after every failover or
+restart. See _docs/deployments.md_.
+
 ## Assumptions
 
 The servers' clocks must not jump, and the servers must not evict keys. For the
