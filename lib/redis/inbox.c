@@ -414,7 +414,7 @@ static bool measure(struct rlk_inbox *inbox)
 /* Drop what has come of a list that is too long. At its end, return an error reply in its place. */
 static void *skip(struct rlk_inbox *inbox)
 {
-	static const char text[] = "too many connections to list";
+	static const char text[] = RLK_LIST_SKIPPED;
 	redisReader *reader = inbox->reader;
 	size_t len = reader->len - reader->pos;
 	redisReadTask task = {.type = REDIS_REPLY_ERROR, .privdata = reader->privdata};

@@ -13,6 +13,8 @@
  * 24,000 of them, where servers allow 10,000 unless they are told otherwise. */
 #define RLK_STRING_MAX (8U << 20)
 #define RLK_TOO_LONG "a reply that is too long"
+/* The error reply that takes the place of a longer list. */
+#define RLK_LIST_SKIPPED "too many connections to list"
 /* Far above what we ask for: the longest is that of HELLO or CONFIG GET. */
 #define RLK_ARRAY_MAX 1024
 /* Of all arrays of one reply; it also bounds how deep one is nested. */

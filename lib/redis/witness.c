@@ -15,6 +15,7 @@
 #include "../core/list.h"
 #include "../core/validity.h"
 #include "dial.h"
+#include "inbox.h"
 #include "link.h"
 #include "phrases.h"
 
@@ -158,6 +159,9 @@ static void refused(struct rlk_witness_link *link, enum question question, const
 	link->wants_password = false;
 	if (mistake != NULL) {
 		rlk_node_error_set(&why, REDLOCK_NODE_ERROR_NOT_WITNESS, "%s", mistake);
+	} else if (strcmp(reply->str, RLK_LIST_SKIPPED) == 0) {
+		rlk_node_error_set(&why, REDLOCK_NODE_ERROR_PROTOCOL,
+				   RLK_PHRASE_UNEXPECTED ": " RLK_TOO_LONG);
 	} else if (is_denied) {
 		rlk_node_error_set(&why, REDLOCK_NODE_ERROR_NOPERM, RLK_PHRASE_LACKS "+%s|%s",
 				   commands[question].word, commands[question].subcommand);

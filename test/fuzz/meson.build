@@ -5,6 +5,7 @@ fuzz_targets = {
   'session': files('fuzz_session.c', 'session_server.c'),
   'settings': files('fuzz_settings.c'),
   'url': files('fuzz_url.c'),
+  'witness': files('fuzz_witness.c'),
 }
 
 foreach name, sources : fuzz_targets

@@ -45,7 +45,7 @@ needs = {
 foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
     'commands_vs_sim', 'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers',
     'early_votes', 'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
-    'idle_connections', 'inspect',
+    'groups', 'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
     'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',
@@ -61,7 +61,7 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'clos
       kwargs: needs.get(theme, {'dependencies': live_support_dep})),
     suite: by_server.contains(theme) ? ['live', 'servers'] : 'live',
     # These mostly wait, so they start beside the tests that keep the processors busy.
-    priority: ['idle_connections', 'mismatch'].contains(theme) ? 1 : 0,
+    priority: ['groups', 'idle_connections', 'mismatch'].contains(theme) ? 1 : 0,
     # As in lib/meson.build: what a test finds in memory is not to be of hiredis's first calls.
     env: ['LD_BIND_NOW=1'])
 endforeach

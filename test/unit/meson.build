@@ -2,7 +2,7 @@
 foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'escape', 'fork_gate',
     'group_url',
     'history', 'identity', 'idna', 'inbox', 'inbox_slots', 'lists', 'mismatch_rules', 'node_slots',
-    'nodes_read', 'options', 'server_text', 'settings', 'two_lists', 'url']
+    'nodes_read', 'options', 'server_text', 'settings', 'testimony', 'two_lists', 'url']
   test('unit ' + part,
     executable('test_unit_' + part, 'test_' + part + '.c',
       include_directories: include_directories('../support'),
