@@ -22,7 +22,7 @@ def commands_in_cycles(group, count):
     """What the master receives from the connection that locks, after the warm-up."""
     master = group.master()
     with master.connect() as monitor:
-        moments = {"begin": lambda: monitor.ask("MONITOR"), "end": lambda: master.ask("ECHO", "end")}
+        moments = {"begin": lambda: monitor.ask("MONITOR"), "end": lambda: master.ask("ECHO", "")}
         assert converse([BENCH, "ours", group.url(), f"cycles={count}"], moments)["errors"] == 0
         lines = itertools.takewhile(lambda line: '"ECHO"' not in line, iter(monitor.reply, None))
         sent = re.findall(r'\[0 (127\S+)\] "(\w+)"', "\n".join(lines))
@@ -39,9 +39,10 @@ def test_an_acquire_and_a_release_are_one_command_each(groups):
 
 
 def test_new_groups_are_measured_without_the_baseline(groups):
-    for url in (*(group.url() for group in groups), groups[1].url(voters=3)):
-        measured, notes = clients(url)
-        assert measured == ["libredlock"] and "Sentinel or Cluster" in " ".join(notes)
+    with Cluster() as other:  # Clients with one voter and with three refuse each other.
+        for url in (*(group.url() for group in groups), other.url(voters=3)):
+            measured, notes = clients(url)
+            assert measured == ["libredlock"] and "Sentinel or Cluster" in " ".join(notes)
 
 
 def test_a_group_is_one_node_in_every_list_syntax(groups):
