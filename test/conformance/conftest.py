@@ -1,32 +1,18 @@
 """Runs each scenario once for each language, on servers of its own. See README.md."""
 
-import os
 import pathlib
 import sys
 import tempfile
 
 import pytest
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-sys.path.insert(0, str(ROOT / "test/support"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 pytest.register_assert_rewrite("program")
 
 from free_ports import free_ports  # noqa: E402
-from program import Program  # noqa: E402
+from languages import DRIVERS, start_driver  # noqa: E402
 from servers import Server  # noqa: E402
 
-BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build")).resolve()
-PYTHON = [sys.executable, HERE / "drivers/driver.py"]
-NODEJS = ["node", "--expose-gc", HERE / "drivers/driver.js", BUILD / "nodejs"]
-DRIVERS = {
-    "c": [BUILD / "test/conformance/driver_c"],
-    "python": [*PYTHON, "threads"],
-    "python-asyncio": [*PYTHON, "asyncio"],
-    "nodejs": NODEJS,
-    "nodejs-worker": [*NODEJS, "worker"],
-    "go": [BUILD / "test/conformance/driver_go"],
-}
 PORTS = 10
 # A busy machine must not look like a server that hangs.
 PATIENT = {"node_timeout": 5000}
@@ -106,17 +92,7 @@ def start(place, language):
     programs = []
 
     def start_program(language=language, wrapper=(), **variables):
-        environment = {
-            **{name: text for name, text in os.environ.items() if not name.startswith("REDLOCK_")},
-            "REDLOCK_CONFIG": "/dev/null",
-            "REDLOCK_LIBRARY": str(BUILD / "lib/libredlock.so.0"),
-            "PYTHONPATH": str(ROOT / "python"),
-            # Compiling the package for each scenario would take longer than most of them do.
-            "PYTHONPYCACHEPREFIX": str(BUILD / "test/conformance/pycache"),
-            "PYTHONDONTWRITEBYTECODE": "",
-            **{name: str(value) for name, value in variables.items()},
-        }
-        programs.append(Program(language, [*wrapper, *DRIVERS[language]], environment))
+        programs.append(start_driver(language, wrapper, **variables))
         return programs[-1]
 
     yield start_program

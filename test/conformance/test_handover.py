@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from conftest import BUILD
+from languages import BUILD
 from processes import PATIENCE_S, until
 from program import Failure, fails
 from releases import await_release

@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 import pytest
 
-from conftest import BUILD
+from languages import BUILD
 from connections import listening, refusal
 from processes import until
 from program import Failure, fails

@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build")).resolve()
 PATHS = [str(ROOT / "test/support"), str(ROOT / "python")]
 sys.path[:0] = PATHS
+sys.path.append(str(ROOT / "test/conformance"))
 
 import processes  # noqa: E402
 from groups import Cluster, SentinelGroup  # noqa: E402

@@ -3,12 +3,20 @@
 group_files = run_command('find', meson.current_source_dir(), '-name', 'test_*.py',
   '-printf', '%f\n', check: true).stdout().split()
 
+# test_languages.py uses the drivers of the conformance suite.
+group_drivers = get_variable('conformance_languages', {})
+group_targets = [redlock_tool, redlock_lib]
+foreach language, targets : group_drivers
+  group_targets += [conformance_c, targets]
+endforeach
+
 foreach file : group_files
   test('groups ' + file.substring(5, -3), pytest,
     args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files(file)],
     env: {'REDLOCK_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
+      'REDLOCK_LANGUAGES': ' '.join(group_drivers.keys()),
       'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '', 'COLUMNS': '200'},
-    depends: [redlock_tool, redlock_lib],
+    depends: group_targets,
     suite: 'groups',
     timeout: 120)
 endforeach
