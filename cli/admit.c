@@ -176,7 +176,8 @@ static void choose_credentials(struct args *args, size_t first)
 	}
 	for (size_t i = first; i < nodes->count; i++) {
 		size_t index = 0;
-		while (!nodes_same(nodes_url(nodes, index), nodes->urls[i])) {
+		while (index + 1 < files.count &&
+		       !nodes_same(nodes_url(nodes, index), nodes->urls[i])) {
 			index++;
 		}
 		args->credentials.paths[i - first] = files.paths[index];

@@ -357,7 +357,7 @@ static void look_at_mode(struct warnings *warnings, const struct inspection_node
 		add(warnings, node->address,
 		    "runs in cluster mode, where a whole cluster counts as one server: list it "
 		    "once, "
-		    "with a redis+cluster:// URL, which follows failovers, or use "
+		    "as redis+cluster://HOST:PORT, which follows failovers, or use "
 		    "masters that share nothing (cluster-enabled no)");
 	}
 }

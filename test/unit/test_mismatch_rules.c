@@ -72,6 +72,44 @@ TEST(lists_fit_if_majorities_of_one_of_each_client_always_meet)
 	}
 }
 
+#define THREE "a,b,voter3/c"
+
+static const struct {
+	const char *ours, *theirs;
+	unsigned match;
+} voters[] = {
+	{"9 k a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	{"9 k a,x,y", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	{"9 k x|a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	{"9 k a", "9 k a|" THREE, 0},
+	{"9 k " THREE, "9 k a|" THREE, 0},
+	{"9 k " THREE, "9 k a,x,voter3/y", 0},
+	{"9 k x", "9 k x,y,z|" THREE, RLK_DIFFERENT_NODES},
+	{"9 k a", "9 k a,b,s:1/cluster-3", RLK_DIFFERENT_NODES},
+	/* A client that ignores mismatches. */
+	{"08 j a", "9 k " THREE, RLK_DIFFERENT_VOTERS},
+	{"08 j a", "9 k a,b,c", 0},
+};
+
+TEST(one_voter_against_three_is_a_difference_of_its_own)
+{
+	for (size_t i = 0; i < COUNT(voters); i++) {
+		ck_assert_msg(meet(voters[i].ours, voters[i].theirs) == voters[i].match, "row %zu",
+			      i);
+		ck_assert_msg(meet(voters[i].theirs, voters[i].ours) == voters[i].match, "row %zu",
+			      i);
+	}
+}
+
+TEST(a_third_voter_is_recognized_even_if_its_name_is_truncated)
+{
+	char line[256] = "9 k a,b", address[200] = "";
+
+	memset(address, 'h', sizeof address - 1);
+	rlk_profile_add_third_voter(line + strlen(line), ',', address, "web1");
+	ck_assert_uint_eq(meet("9 k a", line), RLK_DIFFERENT_VOTERS);
+}
+
 #define NODES ": two clients may hold one lock. Next: give all clients the same list of nodes"
 
 static const struct {

@@ -1,0 +1,109 @@
+"""What `redlock status` shows about groups."""
+
+import pytest
+
+from command import NO_QUORUM, redlock, start, status, warnings
+from groups import TAGS
+from processes import until
+from servers import INCARNATION
+
+
+@pytest.fixture
+def group(new_sentinels):
+    group = new_sentinels(password="sesame", sentinel_password="mellon")
+    group.vote_at_once()
+    return group
+
+
+def answers(url):
+    return [witness["answered"] for witness in status(url)["nodes"][0]["group"]["witnesses"]]
+
+
+def test_it_shows_the_master_and_what_each_sentinel_says(group):
+    master = group.master().address
+    said = {"answered": True, "master": master, "epoch": 0, "error": ""}
+    assert status(group.url())["nodes"][0]["group"] == {
+        "kind": "sentinel",
+        "master": master,
+        "has_replica": True,
+        "total": 3,
+        "needed": 2,
+        "agree": 3,
+        "witnesses": [{"address": sentinel.address, **said} for sentinel in group.sentinels],
+    }
+    text = redlock("status", group.url()).out
+    assert f"the master is {master}; 3 of 3 Sentinels agree, 2 needed" in text
+    assert all(f"  {each.address}  {master}, epoch 0\n" in text for each in group.sentinels)
+    assert text.count("warning:") == 1 and "one voter: every failover" in text
+    assert "sesame" not in text and "mellon" not in text
+
+
+def test_a_witness_with_two_addresses_is_shown_once_even_if_it_is_dead(group):
+    url = group.url().replace("127.0.0.1", "localhost")
+    assert answers(url) == [True, True, True]
+    group.sentinels[2].end()
+    assert answers(url) == [True, True, False]
+    assert "1 of 3 Sentinels does not answer" in warnings(url)
+    assert "loss of no further witness" in warnings(url)
+
+
+def test_it_waits_for_a_slow_witness(group):
+    master = group.master()
+    group.sentinels[2].freeze()
+    command = start("status", group.url())
+    until(lambda: master.ask("EXISTS", f"{INCARNATION}:lives"))
+    assert command.runs_on()
+    group.sentinels[2].thaw()
+    assert "3 of 3 Sentinels agree" in command.wait().out
+
+
+@pytest.mark.parametrize("fault, cause", [("end", "refused"), ("freeze", "no answer")])
+def test_it_explains_why_a_group_without_a_majority_cannot_vote(group, fault, cause):
+    for sentinel in group.sentinels[1:]:
+        getattr(sentinel, fault)()
+    result = redlock("status", group.url())
+    assert result.code == NO_QUORUM and "still connecting" not in result.out
+    assert "no master is confirmed; 1 of 3 Sentinels agree, 2 needed" in result.out
+    assert sum(line.startswith("  ") and cause in line for line in result.out.splitlines()) == 2
+
+
+def test_it_shows_that_the_sentinels_reject_the_password(group):
+    text = redlock("status", group.url(sentinel_password="friend")).out
+    assert "none of the Sentinels answers" in text and "WRONGPASS" in text
+    assert "friend" not in text and "SENTINEL RESET" not in text
+
+
+def test_it_names_a_master_that_is_down(group):
+    master = group.master()
+    master.end()
+    node = status(group.url())["nodes"][0]
+    assert (node["state"], node["group"]["master"]) == ("down", master.address)
+    assert "no replica" not in warnings(group.url())
+
+
+def test_it_gives_a_group_no_advice_about_durability(group):
+    group.master().ask("ACL", "SETUSER", "default", "-config")
+    assert "disk" not in warnings(group.url())
+    assert "disk" in warnings(f"redis://:sesame@{group.master().address}")
+
+
+def test_three_voters_need_distinct_masters_with_replicas(new_cluster):
+    cluster = new_cluster(3, 1)
+    cluster.vote_at_once()
+    url, masters = cluster.url(cluster.servers[:1], voters=3), list(map(cluster.master, TAGS))
+    shown = [node["group"]["master"] for node in status(url)["nodes"]]
+    assert shown == [master.address for master in masters]
+    text = redlock("status", url).out
+    assert text.count("\n  127.0.0.1") == 6 and "warning" not in text
+    cluster.move_slot(masters[0], TAGS[2])
+    cluster.replica_of(masters[1]).end()
+    text = redlock("status", url).out
+    assert "/cluster-3: has the same master" in text and "slot of {redlock3}" in text
+    assert "/cluster-2: its master has no replica" in text
+    assert text.count("1 of 6 Cluster servers does not answer") == 1
+
+
+def test_it_warns_of_a_cluster_that_needs_all_its_servers(new_cluster):
+    text = warnings(new_cluster(1, 1).url())
+    assert "tolerates the loss of no witness" in text and "its master is newly confirmed" in text
+    assert "cluster mode" not in text
