@@ -53,6 +53,9 @@ static void show_ms(char *text, size_t size, int64_t ms)
 /* Why the node cannot vote, and what to do; or else the rights that its user lacks. */
 static const char *remark(const struct inspection_node *node, char *text, size_t size)
 {
+	if (node->error_code == REDLOCK_NODE_ERROR_UNCONFIRMED) {
+		return node->error; /* Its next step is to run this command. */
+	}
 	if (node->error[0] != '\0' || node->lacks[0] == '\0') {
 		out_node_error(text, size, node->error, node->error_code);
 	} else {

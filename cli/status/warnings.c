@@ -76,43 +76,41 @@ static bool is_suspect(const struct inspection_node *node)
 	       node->rtt_us <= RTT_MAX_US;
 }
 
-static bool has_groups(const struct inspection *inspection)
+/* One URL can stand for three nodes. Returns NULL if none has that address. */
+static const struct inspection_node *find_node(const struct inspection *inspection,
+					       const char *address)
 {
-	size_t i = 0;
-	while (i < inspection->node_count && inspection->nodes[i].group.kind == GROUP_NONE) {
-		i++;
+	for (size_t i = 0; i < inspection->node_count; i++) {
+		if (strcmp(inspection->nodes[i].address, address) == 0) {
+			return &inspection->nodes[i];
+		}
 	}
-	return i < inspection->node_count;
+	return NULL;
 }
 
-static void keep_only(struct args *args, size_t node)
-{
-	args->nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, node)}, .count = 1};
-	if (args->credentials.count > 1) {
-		args->credentials.paths[0] = args->credentials.paths[node];
-		args->credentials.count = 1;
-	}
-}
-
-/* With groups, a node need not have a URL of its own, so the client gets the whole list. */
-static struct reading read_clock(const struct args *args, size_t node, bool with_groups)
+static struct reading read_clock(const struct args *args, size_t index, const char *address)
 {
 	struct reading reading = {.opened_ms = read_ms(CLI_CLOCK)};
 	struct args alone = *args;
 	struct session session;
 	struct inspection *inspection = malloc(sizeof *inspection);
-	if (!with_groups) {
-		keep_only(&alone, node);
-		node = 0;
+	size_t entry = nodes_entry(&args->nodes, index);
+	alone.nodes = (struct rlk_node_list){.urls = {nodes_url(&args->nodes, entry)}, .count = 1};
+	if (args->credentials.count > 1) {
+		alone.credentials.paths[0] = args->credentials.paths[entry];
+		alone.credentials.count = 1;
 	}
 	if (inspection != NULL && session_open(&session, &alone) == 0) {
 		inspection_take(inspection, &session, NULL);
 		reading.ended_ms = read_ms(CLI_CLOCK);
-		/* The library compares with the wall clock here, which may be set in between. */
-		reading.ahead_ms = (double)inspection->nodes[node].clock_ahead_ms +
-				   read_ms(CLOCK_REALTIME) - reading.ended_ms;
-		reading.taken = inspection->status == 0 &&
-				inspection_is_connected(&inspection->nodes[node]);
+		const struct inspection_node *node = find_node(inspection, address);
+		if (node != NULL && inspection_is_connected(node)) {
+			/* The library compares with the wall clock here, which may be set in
+			 * between. */
+			reading.ahead_ms = (double)node->clock_ahead_ms + read_ms(CLOCK_REALTIME) -
+					   reading.ended_ms;
+			reading.taken = true;
+		}
 		session_close(&session);
 	}
 	free(inspection);
@@ -145,7 +143,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 		if (is_suspect(&inspection->nodes[i])) {
 			out_detail(NULL, "%s: its clock is off; reading it twice more",
 				   inspection->nodes[i].address);
-			first[i] = read_clock(args, i, has_groups(inspection));
+			first[i] = read_clock(args, i, inspection->nodes[i].address);
 			any = any || first[i].taken;
 		}
 	}
@@ -154,7 +152,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
 		if (first[i].taken) {
-			struct reading second = read_clock(args, i, has_groups(inspection));
+			struct reading second = read_clock(args, i, inspection->nodes[i].address);
 			clocks->faster[i] = compare(&first[i], &second);
 		}
 	}

@@ -4,13 +4,26 @@
  *
  * For each line on standard input it does one thing, and answers with a line: "lock MS" (and waits
  * that long for the lock), "unlock", "look" (at the nodes). "stats" answers with all numbers, and
- * an empty line. */
+ * an empty line. "groups" is like "look", but first prints the witnesses of each group. */
 #include <redlock/blocking.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 static char text[1 << 20];
+
+static void print_groups(const struct redlock_inspection *inspection)
+{
+	for (size_t node = 0; node < inspection->node_count; node++) {
+		const struct redlock_group_status *group = inspection->groups[node];
+
+		for (size_t i = 0; group != NULL && i < group->witness_count; i++) {
+			printf("%s %s: %s names %s%s\n", group->kind, group->master,
+			       group->witnesses[i].address, group->witnesses[i].master,
+			       group->witnesses[i].error);
+		}
+	}
+}
 
 static int do_it(struct redlock_blocking *client, struct redlock_mutex *mutex, const char *line)
 {
@@ -25,6 +38,9 @@ static int do_it(struct redlock_blocking *client, struct redlock_mutex *mutex, c
 	}
 	status = redlock_blocking_inspect(client, NULL, 0, &inspection);
 	if (status == 0) {
+		if (strcmp(line, "groups\n") == 0) {
+			print_groups(inspection);
+		}
 		free(inspection);
 	}
 	return status;
