@@ -205,7 +205,7 @@ ADVICE = [
         ],
         ["+info"],
     ),
-    ("cluster-enabled yes", "", "status", ["--key-format '{redlock}%s'"], []),
+    ("cluster-enabled yes", "", "status", ["redis+cluster://HOST:PORT"], []),
     ("requirepass right", "", "status", ["redis://:PASSWORD@HOST"], []),
     # As after a failover has left a master behind without its replicas; locks need none.
     (
@@ -274,7 +274,7 @@ def test_a_sentinel_is_named_as_such(place):
     status = f"status --node redis://127.0.0.1:{port}"
     until(lambda: "refused" not in redlock(status).out)
     result = redlock(status)
-    assert "is a Sentinel, which keeps no locks: list independent masters" in result.out
+    assert "is a Sentinel, which keeps no locks; use redis+sentinel://" in result.out
     assert "CONFIG" not in result.out
 
 

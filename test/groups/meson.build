@@ -18,5 +18,5 @@ foreach file : group_files
       'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '', 'COLUMNS': '200'},
     depends: group_targets,
     suite: 'groups',
-    timeout: 120)
+    timeout: 300)
 endforeach

@@ -34,6 +34,7 @@ MAY_GROW = {
     "redlock_report",
     "redlock_warning",
     "redlock_inspection",
+    "redlock_group_status",
     "redlock_clients",
     "redlock_client_info",
 }
