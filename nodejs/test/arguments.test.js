@@ -88,3 +88,16 @@ it('a program can create a RedlockError like any Error', () => {
   const error = new RedlockError('text', { cause: 5 });
   assert.deepEqual([error.message, error.cause, error.servers], ['text', 5, []]);
 });
+
+describe('Sentinel and Cluster', () => {
+  it('the options of other clients get the URL to use', () => {
+    assert.throws(() => new Redlock({ sentinels: [], name: 'main' }), /redis\+sentinel:/);
+    assert.throws(() => new Redlock({ rootNodes: [] }), /redis\+cluster:/);
+  });
+
+  it('a URL is accepted whole, but not split at its commas', async () => {
+    const url = 'redis+cluster://127.0.0.1:1,127.0.0.1:2';
+    for (const whole of [url, [url]]) await new Redlock(whole).close();
+    assert.throws(() => new Redlock(url.split(',')), { code: 'EINVAL' });
+  });
+});
