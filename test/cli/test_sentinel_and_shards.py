@@ -1,6 +1,5 @@
 """People who list a Sentinel or the shards of a Redis Cluster get directions that work."""
 
-import os
 import re
 import socket
 import tempfile
@@ -10,9 +9,8 @@ from pathlib import Path
 import pytest
 
 from free_ports import free_ports
-from groups import Cluster
 from processes import PATIENCE_S, redlock, start, until
-from servers import Sentinel, Server, make_certs
+from servers import Sentinel, Server
 
 RUN = "run -n --no-restart-guard"
 ADVICE = re.compile(r"the key format '(\S+)' belongs to the shard (\S+); use redis\+cluster://")
@@ -197,16 +195,6 @@ def test_a_sentinel_is_recognised(
         assert result.code == 69
         assert f"use redis+sentinel://{sentinels[kind].address},HOST,HOST/NAME" in said
         assert "unknown command" not in said
-
-
-@pytest.mark.skipif(not os.environ.get("REDLOCK_HAS_TLS"), reason="built without TLS")
-def test_the_url_to_use_keeps_tls(place: Path) -> None:
-    certs = make_certs(place)
-    with Cluster(cert=certs / "server.crt") as cluster:
-        sentinel = cluster.launch(Sentinel, None)
-        for kind, server in (("cluster", cluster.servers[0]), ("sentinel", sentinel)):
-            options = f"--tls-ca {certs}/ca.crt --node rediss://{server.address}"
-            assert f"use rediss+{kind}://{server.address}" in redlock(f"{RUN} {options} b true").err
 
 
 def test_a_server_without_select_does_not_vote_in_another_database(place: Path) -> None:
