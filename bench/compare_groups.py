@@ -18,7 +18,8 @@ FIGURES = {
 }
 URLS = "group", "plain"
 SHARDS = "1", "2", "3", "6"
-NAMES = 6000
+NAMES = [f"account:{number}" for number in range(6000)]
+TAGS = re.findall(r'"(\{\w+\})%s"', (ROOT / "examples/shards.c").read_text())
 
 
 def testbed_of(group: Any, url: str) -> Testbed:
@@ -52,12 +53,21 @@ def groups(asked: argparse.Namespace) -> None:
     length.print_caption()
 
 
+def client_of(name: str) -> int:
+    """As in examples/shards.c."""
+    value = 2166136261
+    for byte in name.encode():
+        value = (value ^ byte) * 16777619 % 2**32
+    return value % len(TAGS)
+
+
 def run_example(cluster: Any) -> Figures:
-    """Returns the work of the busiest shard."""
+    """Returns the work of the busiest shard. The names are ordered by client, because the shards
+    share processors here, and switching between them would count as their work."""
     def work() -> list[tuple[int, float]]:
         return [(calls(each, "set", "eval", "evalsha"), cpu_us(each)) for each in cluster.servers]
 
-    command = [BUILD / "examples/shards", cluster.url(), *(f"account:{n}" for n in range(NAMES))]
+    command = [BUILD / "examples/shards", cluster.url(), *sorted(NAMES, key=client_of)]
     before = work()
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode != 0:
@@ -75,7 +85,7 @@ def shards(asked: argparse.Namespace) -> None:
     found: Rows = {}
     with contextlib.ExitStack() as stack:
         clusters = {size: stack.enter_context(start_cluster(int(size), 0)) for size in SHARDS}
-        for tag in re.findall(r'"(\{\w+\})%s"', (ROOT / "examples/shards.c").read_text()):
+        for tag in TAGS:
             for cluster in clusters.values():
                 skip_startup_delay(cluster, tag)
         for size in in_turns(length, [list(SHARDS)]):

@@ -84,7 +84,8 @@ def crash(settings: list[Setting], timeout_ms: int) -> list[Figures]:
         everyone = [Clients(groups[setting.group], setting) for setting in settings]
         for group in groups.values():
             group.master().end()
-        return list(pool.map(lambda each: each.watch(everyone), everyone))
+        watches = [pool.submit(each.watch, everyone) for each in everyone]
+        return [watch.result() for watch in watches]
 
 
 def failover(asked: argparse.Namespace) -> None:
