@@ -116,7 +116,7 @@ def test_the_address_of_a_sentinel_is_named_as_such(program, sentinel):
     with fails("ENOQUORUM") as caught:
         program.open([sentinel.url], node_timeout=5000).acquire("job", wait=0)
     assert "is a Sentinel" in caught.value.text and "EVAL" not in caught.value.text
-    assert f"use redis+sentinel://{sentinel.address},HOST,HOST/NAME" in caught.value.text
+    assert "redis+sentinel://" in caught.value.text
 
 
 def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, urls, family):

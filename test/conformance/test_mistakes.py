@@ -54,8 +54,8 @@ MISTAKES = {
     "command denied": Mistake(r"permission \+eval", "with ACL SETUSER", APP,
                               asks(f"{USER} ~* -eval -evalsha")),
     "key denied": Mistake("redlock:incarnation", "key format.*", APP, asks(f"{USER} ~app:*")),
-    "replica": Mistake("is a replica", "list its master instead", prepare=lambda server: server.ask(
-        "REPLICAOF", "127.0.0.1", server.port)),
+    "replica": Mistake("is a replica", "list its master instead, or use .* URL",
+                       prepare=lambda server: server.ask("REPLICAOF", "127.0.0.1", server.port)),
     "memory full": Mistake("OOM command", "raise maxmemory", readable=True,
                            prepare=asks("CONFIG SET maxmemory 1")),
     "replicas missing": Mistake("NOREPLICAS", "min-replicas-to-write 0", readable=True,

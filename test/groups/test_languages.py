@@ -1,5 +1,6 @@
 """The slow scenarios of the conformance suite, in which all languages share one group."""
 
+import contextlib
 import os
 import signal
 import time
@@ -15,6 +16,19 @@ BUILT = os.environ.get("REDLOCK_LANGUAGES", " ".join(DRIVERS)).split()
 # The TTL is the default one. A shorter maximum only shortens the startup delay.
 OPTIONS = {"max_ttl": 10000, "node_timeout": 1000}
 HELD = 75
+
+
+def witnesses(group):
+    return getattr(group, "sentinels", group.servers)
+
+
+@contextlib.contextmanager
+def frozen(servers):
+    for server in servers:
+        server.freeze()
+    yield
+    for server in servers:
+        server.thaw()
 
 
 @pytest.fixture
@@ -66,7 +80,8 @@ def test_each_language_keeps_its_lock_through_a_planned_failover(request, progra
 
 def test_each_language_acquires_without_a_wait_after_its_trust_has_lapsed(programs, new_group):
     group = new_group()
-    clients = [program.open([group.url()], node_timeout=5000) for program in programs]
+    master, options = group.master(), {"node_timeout": 5000, "connect_timeout": 20000}
+    clients = [program.open([group.url()], **options) for program in programs]
     for client in clients:
         client.acquire("before", wait=20000).release()
     command = Commands(group.url(), 10, "--max-ttl=60s").worker("command").wait_for_lock()
@@ -76,14 +91,16 @@ def test_each_language_acquires_without_a_wait_after_its_trust_has_lapsed(progra
     time.sleep(4)
     # The requests are already there when the programs continue, and the command's renewal is due.
     requests = [client.start_acquire(client.program.language, wait=0) for client in clients]
-    for process in processes:
-        process.send_signal(signal.SIGCONT)
+    with frozen([witness for witness in witnesses(group) if witness is not master]):
+        for process in processes:
+            process.send_signal(signal.SIGCONT)
+        time.sleep(0.3)  # The master answers before it is confirmed.
+        assert not any(request.done for request in requests)
     assert all(request.result().held for request in requests)
-    master = group.master()
     assert renewed(master, *master.ask("KEYS", "*job")) and command.finish() == 0
 
 
 def test_the_command_exits_although_a_witness_hangs(new_group):
     group = new_group()
-    getattr(group, "sentinels", group.servers)[-1].freeze()
+    witnesses(group)[-1].freeze()
     assert Commands(group.url(), 10).run("run -n job true").code == 0
