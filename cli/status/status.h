@@ -59,7 +59,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 			     const struct inspection *inspection);
 
 /* Of one node; all that can be wrong with it at once, and a few to spare. */
-#define WARNINGS_MAX (8 * REDLOCK_NODES_MAX)
+#define WARNINGS_MAX ((size_t)8 * REDLOCK_NODES_MAX)
 
 struct warning {
 	const char *address; /* Of the node, in the inspection; "" if it is about all of them. */

@@ -2,11 +2,21 @@
 
 import time
 
+import pytest
+
 from command import TAGGED, mismatches, redlock, status
+from groups import accepts
 from processes import until
 
 ROUTES = ["to sentinel", "to cluster", "to cluster with other keys", "to three voters"]
 MAX_TTL_S = 4
+
+
+def works_without_a_tag(master):
+    """On Valkey 9.1, one command across slots in a script makes later scripts fail too. A release
+    without a hash tag contains such a command."""
+    master.ask("EVAL", "redis.pcall('DEL', KEYS[1], 'b')", 1, "a")
+    return accepts(master, "EVAL", "return redis.call('EXISTS', KEYS[1]) + 1", 1, "a")
 
 
 class Move:
@@ -22,6 +32,8 @@ class Move:
             group = new_sentinels()
         else:
             group = new_cluster(1, 2) if route.endswith("other keys") else new_cluster(3)
+        if route.endswith("other keys") and not works_without_a_tag(group.master()):
+            pytest.skip("on this server, a plain URL needs a hash tag even with one shard")
         if route == "to three voters":
             old, new = group.url(), group.url(voters=3)
         else:
