@@ -296,6 +296,7 @@ check_servers()
 check_groups()
 {
 	local product
+	local -x MESON_TESTTHREADS=$test_processes
 	step "the tests of Sentinel and Cluster are built" test_build groups || return 0
 	meson_tests build testlog --suite groups
 	for product in redis valkey; do
