@@ -86,7 +86,8 @@ type Options struct {
 	// What to do if other clients use different servers, a different KeyFormat or a different MaxTTL, which can
 	// give a lock two holders. With "tell", the client logs one warning for each mismatch. With "refuse", Lock
 	// returns ErrMismatch while the mismatch lasts. With "ignore", the client neither checks the settings of other
-	// clients nor publishes its own. Default "tell".
+	// clients nor publishes its own. In a Cluster, one voter against three is refused in every mode. Default
+	// "tell".
 	Mismatch string
 
 	// END generated

@@ -234,8 +234,8 @@ export interface ClientOptions {
    * What to do if other clients use different servers, a different `keyFormat` or a different
    * `maxTtl`, which can give a lock two holders. With 'tell', the client logs one warning for each
    * mismatch. With 'refuse', `acquire()` rejects with EMISMATCH while the mismatch lasts. With
-   * 'ignore', the client neither checks the settings of other clients nor publishes its own.
-   * Default 'tell'.
+   * 'ignore', the client neither checks the settings of other clients nor publishes its own. In a
+   * Cluster, one voter against three is refused in every mode. Default 'tell'.
    */
   mismatch?: 'tell' | 'refuse' | 'ignore';
   // END generated

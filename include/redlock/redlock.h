@@ -686,7 +686,7 @@ enum redlock_warning_kind {
 	 * name of the resource. The limit is 16 names, so use on_at_risk to stop the work. */
 	REDLOCK_WARNING_MAX_HOLD = 8,
 	/* Some Sentinels or Cluster servers do not answer. They count toward the total until they
-	   are removed. The subject is the address of the node. */
+	 * are removed. The subject is the address of the node. */
 	REDLOCK_WARNING_WITNESSES = 9
 };
 

@@ -96,7 +96,7 @@ class BaseClient(Unsent, Generic[Kind]):
         different max_ttl, which can give a lock two holders. With "tell", the client logs one
         warning for each mismatch. With "refuse", acquire() raises Mismatch while the mismatch
         lasts. With "ignore", the client neither checks the settings of other clients nor publishes
-        its own.
+        its own. In a Cluster, one voter against three is refused in every mode.
     credentials: function that is called with a server's address and returns a (user, password)
         pair; user may be None
     on_quorum: callback for health checks. It receives None when enough servers can vote, including
