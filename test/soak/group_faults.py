@@ -33,7 +33,7 @@ class Faults:
             "master crashes": self.crash_master,
             "master restarts": lambda: self.restart(self.master()),
             "witness restarts": lambda: self.restart(self.random.choice(self.witnesses)),
-            "master is cut off": self.cut_off_master,
+            "master is cut off": lambda: self.cut_off([self.master()]),
             "random partition": self.split,
         }
 
@@ -83,12 +83,12 @@ class Faults:
             self.replace_master(replicas)
             self.clients.wait_for_grants(self.clients.hosts)
 
-    def cut_off_master(self):
+    def cut_off(self, masters):
         """The partition lasts until the other side grants locks again."""
-        master = self.master()
-        replicas = self.replicas(master)
-        with self.partitioned(self.minority_with(master)) as outside:
-            self.replace_master(replicas)
+        successors = [self.replicas(master) for master in masters]
+        with self.partitioned(self.minority_with(masters)) as outside:
+            for replicas in successors:
+                self.replace_master(replicas, lost=len(masters))
             self.clients.replace(self.random.choice(self.clients.hosts))
             self.clients.wait_for_grants([outside])
             self.pause(3)
@@ -109,10 +109,10 @@ class SentinelFaults(Faults):
     def master(self):
         return self.group.master()
 
-    def minority_with(self, master):
-        return [master, self.random.choice(self.witnesses)]
+    def minority_with(self, masters):
+        return [*masters, self.random.choice(self.witnesses)]
 
-    def replace_master(self, replicas):
+    def replace_master(self, replicas, lost=1):
         wait_for("a promotion", lambda: self.master() in replicas)
 
     def failover(self):
@@ -138,6 +138,7 @@ class ClusterFaults(Faults):
         self.kinds["CLUSTER FAILOVER TAKEOVER"] = lambda: self.failover("TAKEOVER")
         if shards > 1:
             self.kinds["slot moves"] = self.move_slot
+            self.kinds["two masters are cut off"] = self.cut_off_two
 
     def master(self):
         return self.group.master(self.random.choice(self.tags))
@@ -145,8 +146,19 @@ class ClusterFaults(Faults):
     def masters(self):
         return list(filter(is_master, self.group.servers))
 
-    def minority_with(self, master):
-        return [master]
+    def minority_with(self, masters):
+        return masters
+
+    def cut_off(self, masters):
+        """With a long timeout, these masters accept writes throughout the partition."""
+        for master in masters:
+            master.ask("CONFIG", "SET", "cluster-node-timeout", 600000)
+        super().cut_off(masters)
+        for master in masters:
+            master.ask("CONFIG", "SET", "cluster-node-timeout", self.group.timeout_ms)
+
+    def cut_off_two(self):
+        self.cut_off(self.random.sample(self.masters(), 2))
 
     def promote(self, replicas, *mode):
         """The command is repeated, because a Cluster abandons a manual failover after 5 s."""
@@ -161,9 +173,9 @@ class ClusterFaults(Faults):
 
         wait_for("a manual failover", is_promoted)
 
-    def replace_master(self, replicas):
-        """With one shard, no master is left to elect a replica."""
-        if self.shards == 1 or self.random.random() < 0.3:
+    def replace_master(self, replicas, lost=1):
+        """An election needs a majority of the masters, of which so many are @lost."""
+        if 2 * lost > self.shards or self.random.random() < 0.3:
             self.promote(replicas, "TAKEOVER")
         wait_for("an election", lambda: any(map(is_master, replicas)))
 
