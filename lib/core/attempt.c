@@ -536,6 +536,35 @@ void rlk_debts_forget_reusable(struct rlk_node *node)
 	}
 }
 
+static void owe_stray(struct rlk_attempt *attempt, struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_claim *claim = &attempt->claims[node->index];
+
+	claim->stray = true;
+	claim->dies_us = RLK_NEVER;
+	if (!claim->owed) {
+		attempt->pins++;
+		owe(node, claim, 0, now_us);
+	}
+}
+
+void rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us)
+{
+	const struct rlk_claim *debt;
+	unsigned i;
+
+	for (debt = node->debts; debt != NULL; debt = debt->next) {
+		struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
+		bool may_come_late = attempt->own_token && (debt->stray || debt->release_sent);
+
+		for (i = 0; may_come_late && i < node->cluster->node_count; i++) {
+			if ((node->overlap.twins >> i & 1) != 0) {
+				owe_stray(attempt, &node->cluster->nodes[i], now_us);
+			}
+		}
+	}
+}
+
 void rlk_debts_forget(struct rlk_node *node)
 {
 	while (node->debts != NULL) {

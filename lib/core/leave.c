@@ -62,6 +62,7 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	node->leaves_us = RLK_NEVER;
 	node->left = true;
 	rlk_node_stop(node);
+	rlk_debts_bequeath(node, now_us);
 	rlk_debts_forget(node);
 	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';

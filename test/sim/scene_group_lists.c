@@ -209,3 +209,21 @@ TEST(an_own_token_is_not_used_again_while_a_twin_owes_its_release)
 	sim_run(2 * S);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
+
+TEST(a_release_that_is_under_way_when_a_node_leaves_spares_the_later_lease_of_its_twin)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, GROUP);
+	ck_assert(sim_move(alice, GROUP, 0));
+	sim_run(10 * S);
+	lock = scene_holding(scene_ours(alice));
+	sim->stray_percent = 100;
+	sim_silence(alice, 1, SIM_TO_SERVER, 2 * S);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_ENOQUORUM);
+	ck_assert(alice->nodes[1].left);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_ELOST);
+	scene_until_had_us(scene_waiting(lock));
+	sim_run(3 * S);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+}
