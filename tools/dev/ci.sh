@@ -33,6 +33,7 @@ compose      the README in a renamed checkout, with Compose, ./dev and the insta
 bench        that the benchmarks run, including on servers with passwords
 servers      other server versions
 groups       Sentinel and Cluster, on the installed server and on the newest Redis and Valkey
+million      a million random schedules with Sentinel and Cluster in the simulator
 mutants      mutants of the safety rules, each of which a test must detect
 cleartext    mutants that send clear text to a rediss:// node
 coverage     test coverage of the core
@@ -320,6 +321,11 @@ check_schedules()
 {
 	step "200,000 random schedules" ./dev sim "${schedules_seed[@]}" --seeds 200000 || true
 	step "100,000 calm schedules" ./dev sim --calm "${schedules_seed[@]}" --seeds 100000 || true
+}
+
+check_million()
+{
+	step "a million schedules with groups" ./dev sim --groups "${schedules_seed[@]}" --seeds 1000000 || true
 }
 
 check_mutants()

@@ -91,9 +91,10 @@ DETAILS
 		;;
 	sim)
 		cat <<'DETAILS'
-./dev sim [--calm] [--seeds N] [--seed FIRST] [--jobs J] [--trace]
+./dev sim [--calm | --groups] [--seeds N] [--seed FIRST] [--jobs J] [--trace]
 Without --seed, each run uses different schedules. A failing schedule is shortened and printed.
 With --calm, a majority of the servers stays healthy, and no job may be disturbed.
+With --groups, the nodes include Sentinel groups and Clusters, which fail over.
 DETAILS
 		;;
 	mutants) echo "./dev mutants [NAME...]   run all the mutants in test/sim/mutants, or only these" ;;
