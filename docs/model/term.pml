@@ -1,0 +1,242 @@
+/* term.pml - a node that is a group: two servers, three witnesses and two clients.
+ *
+ * Time passes in ticks, as in lease.pml. Epoch e belongs to server e % 2. A failover may come at any
+ * time and needs no election. The new master has a copy of the key or not, and the old one goes on
+ * granting for ever. Each witness hears of an epoch at any time, or never.
+ *
+ * A client confirms a master when two witnesses name the same epoch, each at a time of its own. Its
+ * login begins a term, unless the server has one for that epoch. A command is executed, and its
+ * answer is read, after any delay. That includes answers that wait for a later confirmation.
+ *
+ * Both clients start with the first master confirmed. Each tries once to acquire the lease, and
+ * client 0 also renews it once, with repair.
+ *
+ * Checked: no client acquires or renews the lease while the other one's is valid.
+ *
+ *   TTL=n, TRUST=n  the length of a lease, and of the trust in a master
+ *   POLLS=n      how many more confirmations the clients may get between them
+ *   FAILOVERS=n  with two, the first master returns
+ *   CRASHES=n    how often a server restarts empty
+ *   FAST=n       the servers' clocks gain n ticks; leases and trust are shorter by that much
+ *   ONE          one witness is believed
+ *   FOREVER      trust does not end
+ *   ANSWERED     trust counts from the last witness's answer, not from the question
+ *   SENT         trust is tested when a command is sent, not when its answer is read
+ *   SHORT        the guard does not include the time of trust
+ *   PROMOTED     the term begins at the failover, not at the first confirmed login
+ *   ANY_LEASE    every valid lease is carried over
+ *   FORGET       a witness goes back to the first epoch
+ *   CLUSTER      a term has no epoch; a login fails unless the server is in the confirmed one
+ *   DEMOTED      a server was a replica before it is promoted, which ends its term
+ *   CONNECTED    a server keeps its connections when it is promoted
+ *   KEPT         fails if a lease can be carried over to a new master during its guard
+ *   PROGRESS     fails if a new master can grant a lease */
+#ifndef TTL
+#define TTL 3
+#endif
+#ifndef TRUST
+#define TRUST 2
+#endif
+#ifndef POLLS
+#define POLLS 2
+#endif
+#ifndef FAILOVERS
+#define FAILOVERS 1
+#endif
+#ifndef CRASHES
+#define CRASHES 0
+#endif
+#ifndef FAST
+#define FAST 0
+#endif
+#define NO_TERM 255
+#define LESS(x) if :: x > 0 -> x-- :: else fi
+#define MASTER(c) (confirmed[c] % 2)
+
+#define IDLE 0
+#define ASKING 1
+#define GRANTED 2
+
+#ifdef SHORT
+#define GUARD TTL
+#else
+#define GUARD (TRUST + TTL)
+#endif
+#define TRUSTED (TRUST - FAST)
+#ifdef ONE
+#define IS_SECOND(c, w) true
+#else
+#define IS_SECOND(c, w) (first[c] != w)
+#endif
+#ifdef SENT
+#define MAY_SEND(c) (trust[c] > 0)
+#define MAY_READ(c) true
+#else
+#define MAY_SEND(c) true
+#define MAY_READ(c) (trust[c] > 0)
+#endif
+#ifdef ANY_LEASE
+#define OUTLASTS(c) true
+#else
+/* The last TTL of the guard begins when all trust in the old master is over. */
+#define OUTLASTS(c) (valid[c] + TTL > guard[c])
+#endif
+#ifdef CLUSTER
+#define TERM(c) 0
+#define MAY_LOG_IN(c) (confirmed[c] + 2 > epoch)
+#else
+#define TERM(c) confirmed[c]
+#define MAY_LOG_IN(c) true
+#endif
+#define RENEWS(c) (rounds[c] == 2)
+#define WANTS(c) (rounds[c] == 0 && guard[c] == 0 || c == 0 && rounds[c] == 1 && valid[c] > 0)
+#define ALIVE(c) (rounds[c] == 0 || phase[c] != IDLE || valid[c] > 0)
+#define MATTERS (ALIVE(0) && ALIVE(1))
+
+byte epoch, crashes, gained, polls, view[3];
+byte owner[2], life[2], term[2], wait[2];       /* Servers. wait: what is left of the guard. */
+byte confirmed[2], trust[2], guard[2], valid[2];        /* Clients. */
+byte first[2], said[2], vouches[2];     /* The witness that has answered first, and for how long. */
+byte phase[2], rounds[2], left[2];      /* left: the validity that the open round would give. */
+bit up[2];
+hidden byte i;
+
+inline end_round(c) { phase[c] = IDLE; left[c] = 0 }
+inline end_poll(c) { first[c] = 0; said[c] = 0; vouches[c] = 0 }
+inline disconnect(c) { up[c] = 0; guard[c] = 0; end_round(c) }
+
+inline end_connections(s) {
+	for (i : 0 .. 1) {
+		if :: MASTER(i) == s -> disconnect(i) :: else fi
+	}
+}
+
+inline confirm(c) {
+	printf("client %d confirms epoch %d\n", c, said[c]);
+	if :: confirmed[c] != said[c] -> disconnect(c) :: else fi;
+	confirmed[c] = said[c];
+	trust[c] = vouches[c];
+	end_poll(c)
+}
+
+/* What lib/redis/lua/term.lua does. */
+inline log_in(c) {
+	if
+	:: term[MASTER(c)] != TERM(c) -> term[MASTER(c)] = TERM(c); wait[MASTER(c)] = GUARD
+	:: else
+	fi;
+	up[c] = 1; guard[c] = wait[MASTER(c)];
+	printf("client %d logs in to server %d: guard %d\n", c, MASTER(c), guard[c])
+}
+
+inline execute(c) {
+	if
+	:: owner[MASTER(c)] != 2 - c ->
+		owner[MASTER(c)] = c + 1; life[MASTER(c)] = TTL; phase[c] = GRANTED;
+		printf("server %d grants client %d\n", MASTER(c), c)
+	:: else -> end_round(c)
+	fi
+}
+
+inline win(c) {
+	printf("client %d holds\n", c);
+	assert(valid[1 - c] == 0);
+#ifdef KEPT
+	assert(guard[c] == 0);
+#endif
+#ifdef PROGRESS
+	assert(RENEWS(c) || confirmed[c] == 0);
+#endif
+	valid[c] = left[c];
+	end_round(c)
+}
+
+inline fail_over(copied) {
+	epoch++;
+	owner[epoch % 2] = copied * owner[1 - epoch % 2];
+	life[epoch % 2] = copied * life[1 - epoch % 2];
+#ifndef CONNECTED
+	end_connections(epoch % 2);
+#endif
+	term[epoch % 2] = NO_TERM; wait[epoch % 2] = 0;
+#ifdef PROMOTED
+	term[epoch % 2] = epoch; wait[epoch % 2] = GUARD;
+#endif
+	printf("server %d is promoted in epoch %d\n", epoch % 2, epoch)
+}
+
+inline crash(s) {
+	crashes++; owner[s] = 0; life[s] = 0; term[s] = NO_TERM; wait[s] = 0;
+	end_connections(s);
+	printf("server %d restarts\n", s)
+}
+
+inline tick_servers() {
+	for (i : 0 .. 1) {
+		LESS(life[i]); LESS(wait[i]);
+		if :: life[i] == 0 -> owner[i] = 0 :: else fi
+	}
+	printf("-- tick --\n")
+}
+
+inline tick_clients() {
+	for (i : 0 .. 1) {
+#ifndef FOREVER
+		LESS(trust[i]);
+#endif
+		LESS(guard[i]); LESS(valid[i]); LESS(left[i]);
+#ifndef ANSWERED
+		LESS(vouches[i]);
+#endif
+		if :: left[i] == 0 -> end_round(i) :: else fi;
+		if :: vouches[i] == 0 -> end_poll(i) :: else fi
+	}
+}
+
+#define ASK(c, w) \
+	:: d_step { MATTERS && vouches[c] == 0 && polls < POLLS -> \
+		polls++; first[c] = w; said[c] = view[w]; vouches[c] = TRUSTED } \
+	:: d_step { MATTERS && vouches[c] > 0 && IS_SECOND(c, w) && said[c] == view[w] -> confirm(c) }
+
+proctype Client(byte c) {
+end:	do
+	ASK(c, 0)
+	ASK(c, 1)
+	ASK(c, 2)
+	:: d_step { MATTERS && !up[c] && MAY_LOG_IN(c) -> log_in(c) }
+	:: d_step { MATTERS && up[c] && phase[c] == IDLE && WANTS(c) && MAY_SEND(c) ->
+		rounds[c]++; phase[c] = ASKING; left[c] = TTL - FAST }
+	:: d_step { MATTERS && phase[c] == ASKING -> execute(c) }
+	:: d_step { MATTERS && phase[c] == GRANTED && MAY_READ(c) &&
+		(!RENEWS(c) || valid[c] > 0 && OUTLASTS(c)) -> win(c) }
+	od
+}
+
+proctype World() {
+end:	do
+	:: d_step { MATTERS -> tick_servers(); tick_clients(); i = 0 }
+	:: d_step { MATTERS && gained < FAST -> gained++; tick_servers() }
+	:: d_step { MATTERS && epoch < FAILOVERS -> fail_over(0) }
+	:: d_step { MATTERS && epoch < FAILOVERS -> fail_over(1) }
+#ifndef DEMOTED
+	:: d_step { MATTERS && epoch == 1 && FAILOVERS > 1 -> epoch++;
+		printf("server 0 is the master again, and has never been a replica\n") }
+#endif
+	:: d_step { MATTERS && view[0] < epoch -> view[0]++ }
+	:: d_step { MATTERS && view[1] < epoch && view[0] > 0 -> view[1]++ }
+	:: d_step { MATTERS && view[2] < epoch && view[1] > 0 -> view[2]++ }
+#ifdef FORGET
+	:: d_step { MATTERS && view[0] > 0 -> view[0] = 0; printf("witness 0 forgets\n") }
+#endif
+	:: d_step { MATTERS && crashes < CRASHES -> crash(0) }
+	:: d_step { MATTERS && crashes < CRASHES -> crash(1) }
+	od
+}
+
+init {
+	atomic {
+		term[1] = NO_TERM;
+		up[0] = 1; up[1] = 1; trust[0] = TRUSTED; trust[1] = TRUSTED;
+		run Client(0); run Client(1); run World()
+	}
+}
