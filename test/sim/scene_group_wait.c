@@ -106,6 +106,7 @@ TEST(a_deferred_answer_is_not_taken_for_silence)
 	struct sim_lock *lock;
 
 	scene_group(SIM_SENTINEL, 3);
+	sim_run(1 * S); /* The node timeout now comes before the next poll. */
 	lock = scene_lock(alice);
 	ck_assert_int_eq(sim_acquire(lock, 0), 0);
 	sim_run(MS / 2);
