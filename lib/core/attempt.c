@@ -86,6 +86,10 @@ static bool ask_release(struct rlk_node *node, struct rlk_claim *debt, uint32_t 
 	if (debt->release_sent) {
 		return true;
 	}
+	/* The node's group may have granted a later lease with this token. */
+	if (node->overlap.part_of != 0 && rlk_attempt_of(node, debt)->own_token) {
+		return false;
+	}
 	if (rlk_node_ask(node, &rlk_attempt_of(node, debt)->asker, RLK_OP_RELEASE, round, now_us) !=
 	    RLK_YES) {
 		if (node->state == RLK_UP) { /* Else rlk_debts_up() will ask. */
@@ -104,6 +108,12 @@ static bool owe(struct rlk_node *node, struct rlk_claim *debt, uint32_t round, u
 	debt->dies_us = RLK_NEVER;
 	RLK_LIST_ADD(node->debts, debt);
 	node->debt_count++;
+	/* The release through its twin goes first, because that one must find the key. */
+	if (debt->stray && rlk_node_is_spare(node) &&
+	    (rlk_lists_nodes(&rlk_attempt_of(node, debt)->lists) >> node->index & 1) == 0) {
+		sweep_later(node, now_us);
+		return false;
+	}
 	return ask_release(node, debt, round, now_us);
 }
 

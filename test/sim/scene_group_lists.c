@@ -44,6 +44,17 @@ TEST(a_master_beside_its_group_has_no_vote_even_after_it_is_deposed)
 	}
 }
 
+TEST(a_master_that_is_barred_beside_its_group_releases_the_key_that_it_has_set)
+{
+	scene_group_new(SIM_SENTINEL, 3, 3);
+	list_member(1, 0);
+	alice = scene_client();
+	alice->from_us[2] = 5 * MS;
+	scene_try(alice);
+	sim_run(1 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
 TEST(another_server_of_a_cluster_has_no_vote_beside_it)
 {
 	scene_group_new(SIM_CLUSTER, 3, 3);
