@@ -233,7 +233,7 @@ TEST(a_release_that_is_under_way_when_a_node_leaves_spares_the_later_lease_of_it
 	sim_silence(alice, 1, SIM_TO_SERVER, 2 * S);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_ENOQUORUM);
 	ck_assert(alice->nodes[1].left);
-	ck_assert_int_eq(sim_released(lock), REDLOCK_ELOST);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
 	scene_until_had_us(scene_waiting(lock));
 	sim_run(3 * S);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
