@@ -25,8 +25,9 @@ def reserve(port):
     return mark
 
 
-def free_ports(count):
-    """The first of so many. Where to look first: not where others do."""
+def free_ports(count, scope=None):
+    """The first of so many. Where to look first: not where others do. With @scope, an
+    ExitStack, they are reserved only until that is closed."""
     start = os.getpid() % len(PORTS)
     for first in [*PORTS[start:], *PORTS[:start]]:
         with contextlib.ExitStack() as marks:
@@ -36,6 +37,7 @@ def free_ports(count):
                     break
                 marks.enter_context(mark)
             else:
-                reserved.append(marks.pop_all())
+                keep = scope.enter_context if scope else reserved.append
+                keep(marks.pop_all())
                 return first
     raise OSError("no free ports")

@@ -111,7 +111,7 @@ class Group:
 
     def launch(self, kind, password, *lines, port=None):
         if not port and not self.ports:
-            first = free_ports(5)
+            first = free_ports(5, self.cleanup)
             self.ports = list(range(first, first + 5))
         port = port or self.ports.pop(0)
         lines += (f'requirepass "{password}"',) if password else ()
@@ -266,7 +266,7 @@ class Cluster(Group):
         for index, master in enumerate(self.servers[:shards]):
             slots = range(SLOTS * index // shards, SLOTS * (index + 1) // shards)
             master.ask("CLUSTER", "ADDSLOTS", *slots)
-        self.introduce()
+        self.settle()  # No handshake should be under way when roles change.
         pairs = [(each, self.servers[n % shards]) for n, each in enumerate(self.servers)][shards:]
         for replica, master in pairs:
             replica.ask("CLUSTER", "REPLICATE", master.id)
@@ -315,11 +315,18 @@ class Cluster(Group):
         servers = alive(self.servers)
         layouts = [self.layout(server) for server in servers]
         states = {facts(server, "CLUSTER", "INFO")["cluster_state"] for server in servers}
-        return states == {"ok"} and all(layout == layouts[0] for layout in layouts)
+        agree = states == {"ok"} and all(layout == layouts[0] for layout in layouts)
+        return agree and all(
+            view[peer.id][7] == "connected" for view in map(self.view, servers) for peer in servers
+        )
 
     def settle(self):
         self.introduce()
-        until(self.is_settled)
+        try:
+            until(self.is_settled)
+        except AssertionError:
+            views = [server.ask("CLUSTER", "NODES") for server in alive(self.servers)]
+            raise AssertionError("\n".join(["the Cluster does not settle:", *views])) from None
 
     def slot(self, key):
         return alive(self.servers)[0].ask("CLUSTER", "KEYSLOT", key)
@@ -344,7 +351,8 @@ class Cluster(Group):
         """Returns the new master of the key. @mode is None, "FORCE" or "TAKEOVER"."""
         old = self.master(key)
         replica = replica or self.replica_of(old)
-        replica.ask("CLUSTER", "FAILOVER", *filter(None, [mode]))
+        # Valkey reconnects after CLUSTER MEET, and meanwhile refuses a failover.
+        until(lambda: accepts(replica, "CLUSTER", "FAILOVER", *filter(None, [mode])))
         until(lambda: is_master(replica) and not any(map(is_master, alive([old]))))
         self.settle()
         return replica

@@ -541,6 +541,7 @@ int main(void)
 		if (request == NULL || getline(&line, &size, stdin) < 0) {
 			free(request);
 			free(line);
+			flockfile(stdout); /* exit() must not flush a reply a second time. */
 			return 0;
 		}
 		parse(request, line);
