@@ -24,6 +24,19 @@ def wait_for(what, condition, pause_s=0.2):
     raise TimeoutError(f"waited {PATIENCE_S} s for {what}")
 
 
+def order(server, command, is_done):
+    """Repeats the command, because a group may refuse a manual failover, or abandon it."""
+    accepted_s = float("-inf")
+
+    def attempt():
+        nonlocal accepted_s
+        if time.monotonic() > accepted_s + 6 and accepts(server, *command):
+            accepted_s = time.monotonic()
+        return is_done()
+
+    wait_for(" ".join(command), attempt)
+
+
 class Faults:
     """Those of both kinds of group. @clients are the GroupClients of soak_groups.py."""
 
@@ -118,8 +131,8 @@ class SentinelFaults(Faults):
     def failover(self):
         replicas, sentinel = self.replicas(self.master()), self.random.choice(self.witnesses)
         with self.losing_writes(replicas):
-            wait_for("a failover", lambda: sentinel.ask("SENTINEL", "FAILOVER", self.group.name))
-            self.replace_master(replicas)
+            command = ["SENTINEL", "FAILOVER", self.group.name]
+            order(sentinel, command, lambda: self.master() in replicas)
 
     def has_recovered(self):
         master = self.master()
@@ -161,17 +174,8 @@ class ClusterFaults(Faults):
         self.cut_off(self.random.sample(self.masters(), 2))
 
     def promote(self, replicas, *mode):
-        """The command is repeated, because a Cluster abandons a manual failover after 5 s."""
-        replica, asked_s = self.random.choice(replicas), float("-inf")
-
-        def is_promoted():
-            nonlocal asked_s
-            if time.monotonic() > asked_s + 6:
-                asked_s = time.monotonic()
-                accepts(replica, "CLUSTER", "FAILOVER", *mode)
-            return is_master(replica)
-
-        wait_for("a manual failover", is_promoted)
+        replica = self.random.choice(replicas)
+        order(replica, ["CLUSTER", "FAILOVER", *mode], lambda: is_master(replica))
 
     def replace_master(self, replicas, lost=1):
         """An election needs a majority of the masters, of which so many are @lost."""
