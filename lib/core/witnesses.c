@@ -203,7 +203,7 @@ static struct rlk_tally count_for(const struct rlk_witnesses *all, const struct 
 		}
 	}
 	/* Witnesses that do not know each other yet can be more than any of them reports. */
-	needed = larger(rlk_witnesses_needed(all), vouching / 2 + 1);
+	needed = larger(rlk_witnesses_needed(all), rlk_quorum(vouching));
 	if (tally.agree >= needed && all->total <= RLK_GROUP_MAX) {
 		tally.trusted_until_us = rlk_kth(until_us, tally.agree, tally.agree - needed + 1);
 	}

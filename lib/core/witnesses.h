@@ -2,6 +2,7 @@
 #ifndef RLK_WITNESSES_H
 #define RLK_WITNESSES_H
 
+#include "lists.h"
 #include "node.h"
 
 /* The largest group: the number of Sentinels, or of a Cluster's masters and replicas. */
@@ -79,7 +80,7 @@ bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b);
 
 static inline unsigned rlk_witnesses_needed(const struct rlk_witnesses *all)
 {
-	return all->total / 2 + 1;
+	return rlk_quorum(all->total);
 }
 
 /* Replaces the addresses from the URL. Returns false, and keeps the old ones, without memory. */
