@@ -67,7 +67,7 @@
 #define RLK_PROFILE_THIRD_VOTER "voter3/"
 #define RLK_PROFILE_NODE_MAX (RLK_PROFILE_NAME_MAX + sizeof RLK_PROFILE_THIRD_VOTER)
 /* Each node is counted twice, because it may be in both lists. */
-#define RLK_PROFILE_MAX (16 + RLK_PROFILE_FORMAT_MAX + 2 * RLK_NODES_MAX * RLK_PROFILE_NODE_MAX)
+#define RLK_PROFILE_MAX (16 + RLK_PROFILE_FORMAT_MAX + 2 * RLK_PROFILE_NODE_MAX * RLK_NODES_MAX)
 
 /* A part of a longer string. It is not terminated. */
 struct rlk_word {
