@@ -16,7 +16,10 @@ def group(new_sentinels):
 
 
 def answers(url):
-    return [witness["answered"] for witness in status(url)["nodes"][0]["group"]["witnesses"]]
+    """In the order of the ports, because either address of a witness may be the one shown."""
+    witnesses = status(url)["nodes"][0]["group"]["witnesses"]
+    witnesses.sort(key=lambda witness: int(witness["address"].rpartition(":")[2]))
+    return [witness["answered"] for witness in witnesses]
 
 
 def test_it_shows_the_master_and_what_each_sentinel_says(group):
@@ -41,7 +44,7 @@ def test_it_shows_the_master_and_what_each_sentinel_says(group):
 def test_a_witness_with_two_addresses_is_shown_once_even_if_it_is_dead(group):
     url = group.url().replace("127.0.0.1", "localhost")
     assert answers(url) == [True, True, True]
-    group.sentinels[2].end()
+    max(group.sentinels, key=lambda sentinel: sentinel.port).end()
     assert answers(url) == [True, True, False]
     assert "1 of 3 Sentinels does not answer" in warnings(url)
     assert "loss of no further witness" in warnings(url)
