@@ -180,6 +180,8 @@ void chaos_trouble_start(void);
 /* Trouble for that client, while what it has just done is under way. */
 void chaos_trouble_soon(struct sim_client *client, struct sim_dice *dice);
 void chaos_heal(void);
+/* Call after sim_end(). */
+void chaos_faults_free(void);
 
 /* chaos_memory.c: what nodes remember. */
 void chaos_crash(unsigned node, struct sim_dice *dice);

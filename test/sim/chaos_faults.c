@@ -3,13 +3,34 @@
 #include <stdlib.h>
 
 #include "chaos.h"
+#include "core/list.h"
 
 struct fault {
+	struct fault *next, **at;
 	enum chaos_trouble kind;
 	unsigned node;
 	struct sim_client *client;
 	struct sim_dice dice;
 };
+
+/* Those that have a pending event. A schedule may end before it is due. */
+static struct fault *faults;
+
+static void free_fault(struct fault *fault)
+{
+	RLK_LIST_REMOVE(fault);
+	free(fault);
+}
+
+void chaos_faults_free(void)
+{
+	struct fault *fault;
+
+	while ((fault = faults) != NULL) {
+		faults = fault->next;
+		free(fault);
+	}
+}
 
 static void break_client(struct sim_client *client)
 {
@@ -257,7 +278,7 @@ static void on_mend(void *data)
 	default:
 		break;
 	}
-	free(fault);
+	free_fault(fault);
 }
 
 static unsigned any_kind(struct sim_dice *dice)
@@ -287,6 +308,7 @@ static struct fault *draw_fault(struct sim_dice *dice)
 	fault->node = (unsigned)dice_between(dice, 0, sim->node_count - 1);
 	fault->client = chaos->clients[dice_between(dice, 0, chaos->client_count - 1)];
 	fault->dice = *dice;
+	RLK_LIST_ADD(faults, fault);
 	return fault;
 }
 
@@ -314,7 +336,7 @@ static void on_strike(void *data)
 	uint64_t least_us = 0;
 
 	if (chaos->over || fault->client->killed || fault->client->closing || !aim(fault)) {
-		free(fault);
+		free_fault(fault);
 		return;
 	}
 	sim_note("trouble: %s (node %u, client %u)", chaos_troubles[fault->kind], fault->node,

@@ -211,6 +211,7 @@ void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tap
 	}
 	note(&worker->sum);
 	sim_end();
+	chaos_faults_free();
 }
 
 /* Of processor time: neither a busy machine nor one that sleeps is to be blamed on the schedule. */
