@@ -901,34 +901,38 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n"
 		"  return own_id == id and own_epoch == epoch\n"
 		"end\n"
+		"local in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\n"
+		"local function slot_has_stayed()\n"
+		"  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\n"
+		"end\n"
 		"local function judge(text, epoch, admits)\n"
 		"  local run_id, born, was_epoch, since, admitted =\n"
 		"    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n"
 		"  if not since then return shown, admits end\n"
-		"  if run_id ~= ARGV[1] or was_epoch ~= epoch then return shown, '0' end\n"
+		"  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n"
 		"  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n"
 		"  return since, admits == '1' and admits or admitted\n"
 		"end\n"
 		"local epoch = ARGV[3]\n"
-		"if ARGV[4] ~= '' then\n"
-		"  if not is_this_server(ARGV[4], epoch) then\n"
-		"    return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\n"
-		"  end\n"
-		"  epoch = '0'\n"
+		"if in_cluster and not is_this_server(ARGV[4], epoch) then\n"
+		"  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\n"
 		"end\n"
 		"local old = redis.call('GET', KEYS[1]) or ''\n"
 		"local since, admitted = judge(old, epoch, ARGV[5])\n"
 		"local text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\n"
-		"if text ~= old then redis.call('SET', KEYS[1], text) end\n"
+		"if text ~= old then\n"
+		"  redis.call('SET', KEYS[1], text)\n"
+		"  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\n"
+		"end\n"
 		"return {since, shown, admitted}",
-		"f2db88b10638b0e613258ecedd702f604916fd3e",
+		"5a8e27d9def308de987549c405743aae76f44641",
 		(const char *const[]){
 			[1] = "+time",
 			[5] = "+cluster",
-			[25] = "+get",
-			[28] = "+set",
+			[26] = "+get",
+			[30] = "+set",
 		},
-		29,
+		31,
 	},
 };
 /* clang-format on */

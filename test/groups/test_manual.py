@@ -62,13 +62,15 @@ def test_the_permissions_for_sentinel_are_enough(new_sentinels, configure):
 
 
 @pytest.mark.parametrize("voters", [None, 3])
-def test_the_permission_for_a_cluster_is_needed_and_enough(voters, new_cluster, configure):
+def test_the_permissions_for_a_cluster_are_needed_and_enough(voters, new_cluster, configure):
     group = new_cluster(password="admin")
     grant(group.servers, *USUAL_RULES)
     configure(f"nodes = {group.url(login='lock:PASSWORD', voters=voters)}", "key-format = lock:%s")
-    assert CLUSTER_RULE.split()[-1] in redlock("run -n job true").err
+    assert "+cluster|nodes" in redlock("run -n job true").err
     grant(group.servers, CLUSTER_RULE)
     use_every_kind_of_lock(group, "lock:{redlock}job:line")
+    group.move_slot(group.master(), "{c}")  # From the second shard.
+    assert redlock("run -w 5s job true").code == 0
 
 
 def test_each_voter_has_the_keys_and_the_slot_of_the_protocol(new_cluster):
@@ -80,4 +82,4 @@ def test_each_voter_has_the_keys_and_the_slot_of_the_protocol(new_cluster):
         master = group.master(key)
         assert group.slot(key) == int(slot)
         until(lambda: master.ask("EXISTS", key, incarnation) == 2)
-        assert re.fullmatch(r"\w{40}:\d+:0 \d+ 0", master.ask("GET", f"{incarnation}:term"))
+        assert re.fullmatch(r"\w{40}:\d+:\d+ \d+ 0", master.ask("GET", f"{incarnation}:term"))

@@ -17,7 +17,6 @@ static struct {
 		 * of a later one, or 0. */
 		uint64_t epoch[RLK_VOTERS_MAX], deposed_us[RLK_VOTERS_MAX];
 	} machines[SIM_GROUPS_MAX][MACHINES_MAX];
-	uint64_t failover_epoch[SIM_GROUPS_MAX];
 	uint32_t acts; /* Ordinal. */
 } state;
 
@@ -114,16 +113,10 @@ static void end_trusted_connections(const struct sim_server *server)
 	}
 }
 
-/* It is also assumed that a slot does not bring a server its own term back, after a failover has
- * lost a later one. */
 static bool may_move_to(const struct sim_server *server)
 {
-	const struct sim_group *group = server->group;
-	const struct sim_server *master = sim_group_master(group, server->slot);
-
-	return group->kind == SIM_CLUSTER && master->up && server->replica &&
-	       (strcmp(master->data.term.run_id, server->run_id) != 0 ||
-		state.failover_epoch[group->index] < master->data.term.epoch);
+	return server->group->kind == SIM_CLUSTER && server->replica &&
+	       sim_group_master(server->group, server->slot)->up;
 }
 
 static void change_master(struct sim_group *group, unsigned slot, struct sim_dice *dice)
@@ -142,7 +135,6 @@ static void change_master(struct sim_group *group, unsigned slot, struct sim_dic
 			sim_group_replicate(group, slot, host);
 		}
 		sim_group_fail_over(group, slot, host);
-		state.failover_epoch[group->index] = group->epoch;
 	}
 	spread_news(group, dice);
 }
@@ -188,7 +180,6 @@ static void crash(struct sim_group *group, unsigned machine, struct sim_dice *di
 		group->witnesses[machine].resets++;
 	} else {
 		sim_group_stop(group, machine, memory, dice_chance(dice, 30));
-		state.failover_epoch[group->index] = group->epoch; /* It may lose a term, too. */
 	}
 	chaos->struck[CHAOS_CRASH]++;
 	sim_at(sim->now_us + any_time_us(dice) / 4, on_restart, machine_of(group, machine));

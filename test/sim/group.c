@@ -29,8 +29,10 @@ struct sim_server *sim_group_master(const struct sim_group *group, unsigned slot
 
 static bool is_same_reign(const struct sim_server *server, uint64_t epoch)
 {
-	return strcmp(server->data.term.run_id, server->run_id) == 0 &&
-	       (server->group->kind == SIM_CLUSTER || server->data.term.epoch == epoch);
+	const struct sim_term *term = &server->data.term;
+
+	return strcmp(term->run_id, server->run_id) == 0 &&
+	       (term->epoch == epoch || (server->group->kind == SIM_CLUSTER && !term->has_moved));
 }
 
 static void begin_term(struct sim_server *server, uint64_t epoch, uint64_t since_us)
@@ -154,6 +156,7 @@ void sim_group_move_slot(struct sim_group *group, unsigned slot, unsigned host)
 
 	demote(to);
 	to->data = from->data;
+	to->data.term.has_moved = true;
 	to->replica = false;
 	demote(from);
 	memset(&from->data, 0, sizeof from->data);

@@ -218,6 +218,20 @@ TEST(a_moved_slot_begins_a_term_and_an_unrelated_slot_does_not)
 	assert_first_lock_after(13 * S);
 }
 
+TEST(a_slot_that_returns_after_a_failover_does_not_bring_back_its_old_term)
+{
+	scene_group(SIM_CLUSTER, 3);
+	sim_group_move_slot(the_group, 0, 1);
+	sim_group_replicate(the_group, 0, 2); /* This copy still has the first master's term. */
+	sim_group_settle(the_group);
+	sim_run(TERM_GUARD_US);
+	scene_holding(scene_lock(alice));
+	scene_fail_over(2);
+	sim_group_move_slot(the_group, 0, 0);
+	sim_group_settle(the_group);
+	assert_first_lock_after(13 * S);
+}
+
 TEST(fencing_tokens_rise_above_the_last_that_a_deposed_master_could_grant)
 {
 	uint64_t fence;

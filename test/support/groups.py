@@ -345,7 +345,9 @@ class Cluster(Group):
         """As if the masters had been confirmed for longer than any lease. By default, @keys are
         the incarnation keys of all three voters."""
         for key in keys or [tag + INCARNATION for tag in TAGS]:
-            backdate_term(self.master(key), key, 0)
+            master = self.master(key)
+            backdate_term(master, key, self.view(master)[master.id][6])
+            master.ask("SETRANGE", f"{key}:term:here", 0, 1)
 
     def failover(self, mode=None, key=TAGS[0], replica=None):
         """Returns the new master of the key. @mode is None, "FORCE" or "TAKEOVER"."""

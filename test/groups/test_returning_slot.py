@@ -1,0 +1,62 @@
+"""A Cluster master's epoch rises with any slot that it imports. Its term must end if that slot is
+the one with the locks, even though the slot brings the old term back."""
+
+import pytest
+from groups import TAGS, accepts
+from processes import redlock, until
+
+KEY = "{redlock}job"
+UNAVAILABLE = 69
+
+
+def admitted(cluster, login=None):
+    """Returns a function that tries to acquire a lock, and leaves no client connected."""
+    nodes = f"--node {cluster.url(login=login)}"
+    assert redlock(f"admit {nodes}").code == 0
+    assert redlock(f"run {nodes} -w 20s first true").code == 0
+    return lambda name: redlock(f"lock {nodes} --ttl 60s -w 1s {name}")
+
+
+def assert_guarded(result):
+    assert result.code == UNAVAILABLE and "new master, votes in" in result.err
+
+
+def move_atomically(cluster, target):
+    slot, source = cluster.slot(KEY), cluster.master()
+    as_redis = (target, "CLUSTER", "MIGRATION", "IMPORT", slot, slot)
+    as_valkey = (source, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id)
+    if not accepts(*as_redis) and not accepts(*as_valkey):
+        pytest.skip("this server has no atomic slot migration")
+    until(lambda: cluster.master() is target)
+    cluster.settle()
+
+
+@pytest.mark.parametrize("atomic", [False, True], ids=["MIGRATE", "atomic"])
+def test_a_slot_that_lost_a_lock_on_another_shard_has_a_startup_delay(new_cluster, atomic):
+    cluster = new_cluster(3)
+    lock, home, away = admitted(cluster), cluster.master(), cluster.master(TAGS[1])
+    move = (lambda target: move_atomically(cluster, target)) if atomic else cluster.move_slot
+    assert lock("job").code == 0
+    move(away)
+    assert away.ask("DEL", KEY) == 1  # As in a failover to a replica that lags behind.
+    move(home)
+    assert_guarded(lock("job"))
+    redlock(f"admit --node {cluster.url()}")
+    assert_guarded(redlock(f"lock --node {cluster.url()} -w 4s job"))
+
+
+def test_other_slots_may_come_and_go_while_no_client_is_connected(new_cluster):
+    cluster = new_cluster(3)
+    lock, home, away = admitted(cluster), cluster.master(), cluster.master(TAGS[1])
+    for number, target in enumerate([home, away, home]):
+        cluster.move_slot(target, TAGS[1])
+        assert lock(f"job{number}").code == 0
+
+
+@pytest.mark.parametrize("command", ["object", "setrange"])
+def test_a_user_who_cannot_tell_which_slot_has_arrived_waits(new_cluster, command):
+    cluster = new_cluster(3, configuration=[f"user few on >pw ~* +@all -{command}"])
+    lock = admitted(cluster, "few:pw")
+    assert lock("before").code == 0
+    cluster.move_slot(cluster.master(), TAGS[1])
+    assert_guarded(lock("after"))
