@@ -62,12 +62,19 @@ void rlk_group_explain(const struct rlk_group *group, unsigned voter, struct rlk
 {
 	const struct rlk_witnesses *all = &group->witnesses;
 	const struct rlk_witness *failed = find_failed(all);
-	unsigned agree = rlk_witnesses_tally(all, voter, rlk_now(group->cluster)).agree;
+	uint64_t now_us = rlk_now(group->cluster);
+	struct rlk_tally tally = rlk_witnesses_tally(all, voter, now_us);
 
 	if (all->total > RLK_GROUP_MAX) {
 		rlk_node_error_set(why, REDLOCK_NODE_ERROR_GROUP_SIZE,
 				   "there are %u %s, and " RLK_PHRASE_GROUP_SIZE " %d", all->total,
 				   witnesses_of(group), RLK_GROUP_MAX);
+	} else if (tally.trusted_until_us != 0 &&
+		   rlk_master_has_moved_on(all, tally.master, voter, now_us)) {
+		rlk_node_error_set(why, REDLOCK_NODE_ERROR_UNCONFIRMED,
+				   "the master " RLK_PHRASE_UNCONFIRMED
+				   " %u of %u %s, but reports a later epoch itself",
+				   tally.agree, all->total, witnesses_of(group));
 	} else if (failed != NULL && (all->answers == 0 || !is_absence(failed->error.code))) {
 		/* The advice for that witness is the one that helps. */
 		rlk_node_error_set(why, failed->error.code, "cannot ask %s %s",
@@ -76,8 +83,8 @@ void rlk_group_explain(const struct rlk_group *group, unsigned voter, struct rlk
 	} else {
 		rlk_node_error_set(
 			why, REDLOCK_NODE_ERROR_UNCONFIRMED,
-			"the master " RLK_PHRASE_UNCONFIRMED " %u of %u %s, but needs %u", agree,
-			all->total, witnesses_of(group), rlk_witnesses_needed(all));
+			"the master " RLK_PHRASE_UNCONFIRMED " %u of %u %s, but needs %u",
+			tally.agree, all->total, witnesses_of(group), rlk_witnesses_needed(all));
 		if (failed != NULL) {
 			add_cause(why, why->code, failed);
 		}
