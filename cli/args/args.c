@@ -41,6 +41,23 @@ static int wrong_place(const struct reader *reader, const char *shown)
 	return out_usage(verb, "%s: not an option of '%s'", shown, verb);
 }
 
+/* The shell splits an unquoted URL at a space. Returns the complaint about the @rest, or NULL. */
+static const char *check_after_nodes(struct args *args, char *const *rest)
+{
+	const struct rlk_node_list *nodes = &args->nodes;
+	if (nodes_continue_in(nodes, rest[0])) {
+		return nodes->unfinished ? RLK_GROUP_URL_TORN
+					 : RLK_GROUP_URL_TORN
+			       ". If the next argument is the NAME, put '--' before it";
+	}
+	/* Only a login can tell a NAME from the rest of a password. */
+	const char *password = rlk_password_parameter(nodes->urls[nodes->count - 1]);
+	if (password != NULL && rlk_node_list_ends_in_group(nodes) && !looks_like_option(rest[0])) {
+		args->manner.hidden = rest;
+	}
+	return NULL;
+}
+
 /* @shown: as it was written. @value: what followed "=" or the letter, or NULL. */
 static int take_option(struct reader *reader, const struct option *option, const char *shown,
 		       char *value)
@@ -58,11 +75,8 @@ static int take_option(struct reader *reader, const struct option *option, const
 	}
 	size_t nodes_before = args->nodes.count;
 	const char *wrong = option_set(option, args, value);
-	if (wrong == NULL && args->nodes.count > nodes_before && reader->at < reader->argc &&
-	    nodes_continue_in(&args->nodes, reader->argv[reader->at])) {
-		wrong = args->nodes.unfinished ? RLK_GROUP_URL_TORN
-					       : RLK_GROUP_URL_TORN
-				". If the next argument is the NAME, put '--' before it";
+	if (wrong == NULL && args->nodes.count > nodes_before && reader->at < reader->argc) {
+		wrong = check_after_nodes(args, reader->argv + reader->at);
 	}
 	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
 }

@@ -42,6 +42,12 @@ static void copy_node(struct outcome_node *node, const struct redlock_report *re
 	snprintf(node->error, sizeof node->error, "%s", from->error != NULL ? from->error : "");
 }
 
+static bool shows_login(enum redlock_vote vote)
+{
+	return vote == REDLOCK_VOTE_GRANTED || vote == REDLOCK_VOTE_HELD ||
+	       vote == REDLOCK_VOTE_MISSING || vote == REDLOCK_VOTE_WITHHELD;
+}
+
 void outcome_keep_nodes(struct outcome *outcome, int status, const struct redlock_report *report)
 {
 	if (report == NULL) {
@@ -57,6 +63,9 @@ void outcome_keep_nodes(struct outcome *outcome, int status, const struct redloc
 	outcome->validity_ms = report->validity_ms;
 	for (size_t i = 0; i < report->node_count && i < REDLOCK_NODES_MAX; i++) {
 		copy_node(&outcome->nodes[i], report, i);
+		if (shows_login(report->nodes[i].vote)) {
+			out_reveal_names();
+		}
 	}
 }
 

@@ -138,7 +138,7 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 	if (!has_terminal(args)) {
 		return;
 	}
-	const char *given = args->operands[0];
+	const char *given = out_name(args->operands[0]);
 	out_escape_string(name, sizeof name, given);
 	if (status == REDLOCK_EHELD) {
 		describe_held(args, report, why, sizeof why);

@@ -25,6 +25,21 @@ bool out_verbose(int level)
 	return !manner.quiet && manner.verbose >= level;
 }
 
+const char *out_name(const char *name)
+{
+	for (char *const *word = manner.hidden; word != NULL && *word != NULL; word++) {
+		if (*word == name) {
+			return "***";
+		}
+	}
+	return name;
+}
+
+void out_reveal_names(void)
+{
+	manner.hidden = NULL;
+}
+
 /* Back to the first column, and clear the line. */
 #define CLEAR "\r\033[K"
 
@@ -54,7 +69,7 @@ static void say(const char *name, const char *format, va_list values)
 	vsnprintf(raw, sizeof raw, format, values);
 	rlk_escape(message, sizeof message, raw);
 	if (name != NULL) {
-		out_escape_string(shown, sizeof shown, name);
+		out_escape_string(shown, sizeof shown, out_name(name));
 	}
 	out_hide_line();
 	fprintf(stderr, "redlock: %s%s%s\n", shown, name != NULL ? ": " : "", message);

@@ -22,10 +22,15 @@ struct out_manner {
 	bool quiet;
 	bool json;
 	int verbose;
+	char *const *hidden; /* Arguments that may be the rest of a password, up to a NULL. */
 };
 
 void out_setup(const struct out_manner *manner);
 bool out_verbose(int level);
+/* Returns @name, or "***" if it is one of the hidden arguments. */
+const char *out_name(const char *name);
+/* Call when a node has accepted the login. */
+void out_reveal_names(void);
 
 /* Each of these prints "redlock: NAME: message"; @name may be NULL. */
 

@@ -137,7 +137,7 @@ static void print_held_json(const struct run *run)
 	struct json json;
 	json_begin(&json, stdout);
 	json_string(&json, "event", "held");
-	json_string(&json, "name", run->name);
+	json_string(&json, "name", out_name(run->name));
 	fence_and_slot_json(&json, run);
 	json_end(&json);
 }
@@ -708,7 +708,7 @@ static void print_result_json(const struct run *run, int code, const char *messa
 	struct json json;
 	json_begin(&json, stderr);
 	json_string(&json, "event", "run");
-	json_string(&json, "name", run->name);
+	json_string(&json, "name", out_name(run->name));
 	json_uint(&json, "ttl_ms", run->args->client.ttl_ms);
 	json_uint(&json, "held_ms", run->held_ms);
 	fence_and_slot_json(&json, run);

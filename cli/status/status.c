@@ -154,7 +154,7 @@ static void print_nodes(const struct inspection *inspection, bool named)
 static void print_name(const struct view *view)
 {
 	char shown[256];
-	out_escape_string(shown, sizeof shown, view->name);
+	out_escape_string(shown, sizeof shown, out_name(view->name));
 	printf("%s: %s", shown, view->holder.text);
 	if (view->partner != NULL) {
 		out_escape_string(shown, sizeof shown, view->partner);
@@ -201,7 +201,7 @@ static void warnings_json(struct json *json, const struct view *view)
 
 static void holder_json(struct json *json, const struct holder *holder, const char *name)
 {
-	json_string(json, "name", name);
+	json_string(json, "name", out_name(name));
 	json_string(json, "holding", holder_state_name(holder->state));
 	json_string(json, "message", holder->text);
 	json_string(json, "owner", holder->owner);
@@ -369,6 +369,9 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 	if (view->inspection.status != 0) {
 		out_note(name, "%s", redlock_strerror(view->inspection.status));
 		return CODE_SYSTEM;
+	}
+	if (view->inspection.answered != 0) {
+		out_reveal_names();
 	}
 	holder_find(&view->holder, &view->inspection);
 	holder_count(&view->holder, &view->clients, args->permits);

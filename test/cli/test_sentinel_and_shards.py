@@ -86,6 +86,13 @@ def test_a_url_that_the_shell_has_split_is_refused_and_not_shown(torn: str) -> N
     assert not re.search("open|sesame|127|localhost", result.out + result.err)
 
 
+@pytest.mark.parametrize("verb", [RUN, "status", "status --json", "lock", "unlock"])
+def test_a_name_that_may_be_the_rest_of_a_password_is_not_shown(verb: str) -> None:
+    url = "redis+sentinel://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/m?sentinel_password=open"
+    result = redlock(f"{verb} --node {url} sesame job true")
+    assert result.code in (64, 69) and "sesame" not in result.out + result.err
+
+
 @pytest.mark.parametrize("name", ["order:7000", "me@example.com", "-- 127.0.0.2:2"])
 def test_a_name_may_resemble_a_host(shards: list[Server], name: str) -> None:
     assert redlock(f"{RUN} --node redis+cluster://{shards[0].address} {name} true").code == 0

@@ -3,6 +3,7 @@
 import contextlib
 import socketserver
 import threading
+import time
 
 import pytest
 from processes import redlock
@@ -38,6 +39,15 @@ def test_a_missing_or_wrong_password_names_the_parameter(new_sentinels):
     group = new_sentinels(sentinel_password="right")
     for password in (None, SECRET):
         assert "?sentinel_password=PASSWORD" in refusal(group.url(sentinel_password=password))
+
+
+@pytest.mark.parametrize("line", ["status --node {} job", "run -vn --node {} job true"])
+def test_a_name_after_a_sentinel_password_is_shown_only_after_a_login(new_sentinels, line):
+    group = new_sentinels(sentinel_password="open job")
+    group.vote_at_once()
+    for password, shown in ("open", False), ("open job", True):
+        result = redlock(line.format(group.url(sentinel_password=password)))
+        assert (result.code == 0, "job:" in result.out + result.err) == (shown, shown)
 
 
 def test_each_missing_permission_is_named(new_sentinels):
@@ -100,16 +110,33 @@ def test_sentinels_before_redis_6_2_are_refused(mock):
     assert "Redis 6.2 or later" in refusal(url)
 
 
+def test_a_master_that_is_ahead_of_its_cluster_is_named_as_the_cause(mock):
+    def cluster_nodes(own, hosts):
+        if own != hosts[0]:
+            time.sleep(0.2)  # The master answers first.
+        text = ""
+        for number, host in enumerate(hosts):
+            flags, epoch = ("myself,master", 9) if host == own else ("master", number)
+            slots = "" if number else " 0-16383"
+            text += f"{number:040} {host}@1 {flags} - 0 0 {epoch} connected{slots}\n"
+        return f"${len(text)}\r\n{text}\r\n".encode()
+
+    url = mock("cluster", cluster_nodes).replace(f":{SECRET}@", "")
+    assert "2 of 3 Cluster servers, but reports a later epoch" in refusal(url)
+
+
 @pytest.fixture
 def mock():
-    """Starts three witnesses that send @reply to whatever they receive, and returns their URL."""
+    """Starts three witnesses that send @reply to whatever they receive, and returns their URL.
+    @reply may be a function of the witness's own address and of all three."""
 
     def start(kind, reply):
         class Handler(socketserver.BaseRequestHandler):
             def handle(self):
+                own = f"127.0.0.1:{self.server.server_address[1]}"
                 with contextlib.suppress(OSError):
                     while self.request.recv(4096):
-                        self.request.sendall(reply)
+                        self.request.sendall(reply(own, hosts) if callable(reply) else reply)
 
         hosts = []
         for _ in range(3):
