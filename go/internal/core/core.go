@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(346512)
+	m.___stack_pointer = i32(346832)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -260,7 +260,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -270,9 +270,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(81220)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(81540)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -282,8 +282,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(81220)))
-				t13 := int32(load32(mem, uint64(uint32(i32(81200)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(81540)))
+				t13 := int32(load32(mem, uint64(uint32(i32(81520)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -382,7 +382,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -405,13 +405,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -599,7 +599,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -644,7 +644,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -917,17 +917,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(42900), v9)
+									t30 := m._strncasecmp(t29, i32(43210), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(42442), v9)
+									t31 := m._strncasecmp(v7, i32(42752), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(42898), v9)
+									t32 := m._strncasecmp(v7, i32(43208), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -982,7 +982,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -995,7 +995,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(31894), v1)
+										_ = m._snprintf(v2, i32(128), i32(32131), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1028,10 +1028,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(49009), i32(46496), i32(436), i32(25913))
+												m.___assert_fail(i32(49278), i32(46765), i32(436), i32(26150))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1065,7 +1065,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(53169), i32(46496), i32(629), i32(28719))
+													m.___assert_fail(i32(53438), i32(46765), i32(629), i32(28956))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1088,7 +1088,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(51092), i32(46496), i32(484), i32(37548))
+														m.___assert_fail(i32(51361), i32(46765), i32(484), i32(37785))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1203,13 +1203,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(12046))
+											m.___redisSetError(v0, i32(5), i32(12283))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1238,10 +1238,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(42900))
+											t107 := m._strcasecmp(v12, i32(43210))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(42898))
+												t109 := m._strcasecmp(v12, i32(43208))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1341,7 +1341,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1358,7 +1358,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(50674), i32(46496), i32(506), i32(37548))
+												m.___assert_fail(i32(50943), i32(46765), i32(506), i32(37785))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1377,7 +1377,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(49077), i32(46496), i32(517), i32(37548))
+											m.___assert_fail(i32(49346), i32(46765), i32(517), i32(37785))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1426,10 +1426,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1515,7 +1515,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1657,10 +1657,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(49009), i32(46496), i32(436), i32(25913))
+				m.___assert_fail(i32(49278), i32(46765), i32(436), i32(26150))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1741,10 +1741,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(49009), i32(46496), i32(436), i32(25913))
+					m.___assert_fail(i32(49278), i32(46765), i32(436), i32(26150))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1852,7 +1852,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(61025), i32(46496), i32(727), i32(45937))
+			m.___assert_fail(i32(61335), i32(46765), i32(727), i32(46206))
 			panic("unreachable")
 		}
 		{
@@ -2087,10 +2087,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(49009), i32(46496), i32(436), i32(25913))
+			m.___assert_fail(i32(49278), i32(46765), i32(436), i32(26150))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2170,10 +2170,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(49009), i32(46496), i32(436), i32(25913))
+					m.___assert_fail(i32(49278), i32(46765), i32(436), i32(26150))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2360,7 +2360,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(61025), i32(46496), i32(762), i32(38779))
+			m.___assert_fail(i32(61335), i32(46765), i32(762), i32(39089))
 			panic("unreachable")
 		}
 		{
@@ -2463,7 +2463,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2558,7 +2558,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(81200)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(81520)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2626,12 +2626,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2641,10 +2641,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(49278), i32(46317), i32(695), i32(31968))
+				m.___assert_fail(i32(49547), i32(46586), i32(695), i32(32205))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2693,27 +2693,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2748,7 +2748,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2760,7 +2760,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2771,11 +2771,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(81272)))
+		store32(mem, uint32(v2), uint32(i32(81592)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(81244))
+		t4 := m._redisReaderCreateWithFunctions(i32(81564))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2921,9 +2921,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3149,9 +3149,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3376,9 +3376,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3389,7 +3389,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3410,7 +3410,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3429,7 +3429,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3469,10 +3469,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(49413), i32(46317), i32(137), i32(26007))
+	m.___assert_fail(i32(49682), i32(46586), i32(137), i32(26244))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(50934), i32(46317), i32(164), i32(26007))
+	m.___assert_fail(i32(51203), i32(46586), i32(164), i32(26244))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3482,7 +3482,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3494,7 +3494,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3539,14 +3539,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(50934), i32(46317), i32(196), i32(25936))
+	m.___assert_fail(i32(51203), i32(46586), i32(196), i32(26173))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3577,7 +3577,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(50934), i32(46317), i32(216), i32(25954))
+	m.___assert_fail(i32(51203), i32(46586), i32(216), i32(26191))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3588,7 +3588,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3597,7 +3597,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3640,14 +3640,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(50934), i32(46317), i32(253), i32(26026))
+	m.___assert_fail(i32(51203), i32(46586), i32(253), i32(26263))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3677,14 +3677,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(50934), i32(46317), i32(271), i32(25991))
+	m.___assert_fail(i32(51203), i32(46586), i32(271), i32(26228))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3720,14 +3720,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(50934), i32(46317), i32(291), i32(25974))
+	m.___assert_fail(i32(51203), i32(46586), i32(291), i32(26211))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3743,7 +3743,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3759,7 +3759,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3819,7 +3819,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3833,7 +3833,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3849,7 +3849,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3902,7 +3902,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3916,7 +3916,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3932,7 +3932,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4085,9 +4085,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4125,9 +4125,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4221,7 +4221,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(50730), i32(46481), i32(649), i32(36738))
+											m.___assert_fail(i32(50999), i32(46750), i32(649), i32(36975))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4288,37 +4288,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(68782), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(69092), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+68623])
+													t17 := int32(mem[uint64(uint32(i32(0)))+68933])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+68619))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+68929))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+68618])
+													t19 := int32(mem[uint64(uint32(i32(0)))+68928])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+68614))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+68924))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+68534])
+													t21 := int32(mem[uint64(uint32(i32(0)))+68844])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+68530))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+68840))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+68802])
+													t23 := int32(mem[uint64(uint32(i32(0)))+69112])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+68798))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+69108))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+68797])
+													t25 := int32(mem[uint64(uint32(i32(0)))+69107])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+68793))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+69103))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4327,16 +4327,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(68788), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(69098), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(68521), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(68831), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(38605), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(38915), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4469,11 +4469,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+38343))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+38653))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+38351))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+38661))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+38359])
+												t227 := int32(mem[uint64(uint32(i32(0)))+38669])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4525,9 +4525,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+38406))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+38716))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+38411))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+38721))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4540,10 +4540,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(38263))
+															t210 := m._strcasecmp(v2+i32(64), i32(38500))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(36504))
+																t212 := m._strcasecmp(v2+i32(64), i32(36741))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4554,10 +4554,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(38262))
+															t211 := m._strcasecmp(v2+i32(64), i32(38499))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(36503))
+																t213 := m._strcasecmp(v2+i32(64), i32(36740))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4586,7 +4586,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(38444))
+														m.___redisReaderSetError(v0, i32(4), i32(38754))
 														mem = m.memory
 														goto l4
 													}
@@ -4637,13 +4637,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+42120))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+42430))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+42128))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+42438))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+42136))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+42446))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+42144])
+												t209 := int32(mem[uint64(uint32(i32(0)))+42454])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4653,7 +4653,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(51166), v5, i32(5))
+													t181 := m._memchr(i32(51435), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4710,9 +4710,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+38391))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+38701))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+38397))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+38707))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4770,9 +4770,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+38374))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+38684))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+38382))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+38692))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4939,7 +4939,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(60195)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(60505)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -4992,9 +4992,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5042,7 +5042,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(26641), i32(46481), i32(259), i32(37492))
+																m.___assert_fail(i32(26878), i32(46750), i32(259), i32(37729))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5095,13 +5095,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+42210))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+42520))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+42218))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+42528))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+42226))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+42536))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+42233))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+42543))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5135,11 +5135,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+37630))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+37867))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+37638))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+37875))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+37644))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+37881))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5172,7 +5172,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(81200)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(81520)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5186,7 +5186,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(81200)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(81520)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5280,9 +5280,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5330,11 +5330,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+37608))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+37845))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+37616))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+37853))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+37621))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+37858))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5388,13 +5388,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+42179))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+42489))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+42187))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+42497))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+42195))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+42505))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+42201))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+42511))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5495,7 +5495,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(50806), i32(46481), i32(254), i32(37492))
+						m.___assert_fail(i32(51075), i32(46750), i32(254), i32(37729))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5539,11 +5539,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+38420))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+38730))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+38428))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+38738))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+38435))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+38745))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5601,9 +5601,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+12046))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+12283))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+12051))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+12288))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5660,7 +5660,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(26641), i32(46481), i32(259), i32(37492))
+					m.___assert_fail(i32(26878), i32(46750), i32(259), i32(37729))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5765,7 +5765,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(50806), i32(46481), i32(254), i32(37492))
+	m.___assert_fail(i32(51075), i32(46750), i32(254), i32(37729))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5941,7 +5941,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(26641), i32(46481), i32(259), i32(37492))
+			m.___assert_fail(i32(26878), i32(46750), i32(259), i32(37729))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5950,7 +5950,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(50806), i32(46481), i32(254), i32(37492))
+	m.___assert_fail(i32(51075), i32(46750), i32(254), i32(37729))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6035,14 +6035,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(69312))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(69620))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6103,7 +6103,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81200))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81520))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6129,11 +6129,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(69332))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(69640))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6228,7 +6228,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(69332))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(69640))))
 			v5 = t13
 		}
 	l12:
@@ -6299,7 +6299,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(81200)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(81520)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6313,7 +6313,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+81200))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+81520))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6322,7 +6322,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(81200)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(81520)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6566,7 +6566,7 @@ func (m *Module) _rlk_causes_add(v0, v1, v2 int32) {
 		if uint32(v2) > uint32(i32(9)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v2<<2+i32(69352))))
+		t1 := int32(load32(mem, uint32(v2<<2+i32(69660))))
 		v3 = t1
 	}
 l0:
@@ -6997,7 +6997,7 @@ l14:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(65753), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(66063), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7029,9 +7029,9 @@ l14:
 						goto l4
 					}
 					t8 := int32(load32(mem, uint32(v14)))
-					p9 := i32(69098)
+					p9 := i32(69408)
 					if t8 == i32(6) {
-						p9 = i32(69085)
+						p9 = i32(69395)
 					}
 					v18 = p9
 					v19 = v13 + i32(32)
@@ -7048,12 +7048,12 @@ l14:
 						t11 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t11))
 						t13 := v3
-						p12 := i32(68948)
+						p12 := i32(69258)
 						if v8 != 0 {
 							p12 = v18
 						}
 						store32(mem, uint64(uint32(t13))+48, uint32(p12))
-						t14 := m._rlk_append(v1, v2, i32(30936), v3+i32(48))
+						t14 := m._rlk_append(v1, v2, i32(31173), v3+i32(48))
 						mem = m.memory
 						v17 = v17 & t14
 						v8 = v8 + i32(1)
@@ -7081,7 +7081,7 @@ l14:
 						goto l7
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t17 := m._rlk_append(v1, v2, i32(0x9922), v3+i32(32))
+					t17 := m._rlk_append(v1, v2, i32(39512), v3+i32(32))
 					mem = m.memory
 					v17 = v17 & t17
 				}
@@ -7103,7 +7103,7 @@ l14:
 					t19 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t19))
-					t20 := m._rlk_append(v1, v2, i32(31892), v3+i32(16))
+					t20 := m._rlk_append(v1, v2, i32(32129), v3+i32(16))
 					mem = m.memory
 					v17 = v17 & t20
 				}
@@ -7118,7 +7118,7 @@ l14:
 					}
 					t21 := int32(load32(mem, uint32(v15)))
 					store32(mem, uint32(v3), uint32(t21))
-					t22 := m._rlk_append(v1, v2, i32(31892), v3)
+					t22 := m._rlk_append(v1, v2, i32(32129), v3)
 					mem = m.memory
 					if t22 != 0 {
 						goto l11
@@ -7169,7 +7169,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(35366), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(35603), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7215,7 +7215,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(30337), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(30574), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7243,7 +7243,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(69900)
+			p3 := i32(70220)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7256,7 +7256,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(12032), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(12269), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7357,7 +7357,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t36 := m._rlk_error(v7, i32(-12), i32(28781), i32(0))
+				t36 := m._rlk_error(v7, i32(-12), i32(29018), i32(0))
 				mem = m.memory
 				v9 = t36
 				goto l5
@@ -7419,7 +7419,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t49 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+272, uint32(t49))
-					t50 := m._rlk_format_key(v9, i32(36215), i32(19), i32(0))
+					t50 := m._rlk_format_key(v9, i32(36452), i32(19), i32(0))
 					mem = m.memory
 					t51 := m._rlk_calloc(v4, t50+i32(1))
 					mem = m.memory
@@ -7439,13 +7439,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t55 := m._rlk_error(v7, i32(-2), i32(12032), i32(0))
+				t55 := m._rlk_error(v7, i32(-2), i32(12269), i32(0))
 				mem = m.memory
 				v9 = t55
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(36215), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(36452), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+236, uint32(i32(0)))
 			t57 := v4
@@ -7455,9 +7455,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(69912)
+			p59 := i32(70232)
 			if v12 != 0 {
-				p59 = i32(69964)
+				p59 = i32(70284)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7601,7 +7601,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t85 != 0 {
 					goto l16
 				}
-				t86 := m._rlk_error(v7, i32(-2), i32(12032), i32(0))
+				t86 := m._rlk_error(v7, i32(-2), i32(12269), i32(0))
 				mem = m.memory
 				v9 = t86
 				goto l5
@@ -7631,7 +7631,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(49736), i32(6), i64(0), i32(69308), i32(31894), v8)
+			m._rlk_warn(v4+i32(49736), i32(6), i64(0), i32(69618), i32(32131), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8274,7 +8274,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(0x11222))])
 				if t0 != 0 {
-					m.___assert_fail(i32(68624), i32(46387), i32(191), i32(39065))
+					m.___assert_fail(i32(68934), i32(46656), i32(191), i32(39375))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8464,7 +8464,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(12032), i32(0))
+			t7 := m._rlk_error(v4, i32(-2), i32(12269), i32(0))
 			mem = m.memory
 			v6 = t7
 			goto l4
@@ -8712,12 +8712,12 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v7))
 					store32(mem, uint64(uint32(v5))+32, uint32(v9))
 					t61 := v5
-					p60 := i32(69308)
+					p60 := i32(69618)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(41880)
+						p60 = i32(42190)
 					}
 					store32(mem, uint64(uint32(t61))+40, uint32(p60))
-					t62 := m._rlk_error(v4, i32(-1), i32(30646), v5+i32(32))
+					t62 := m._rlk_error(v4, i32(-1), i32(30883), v5+i32(32))
 					mem = m.memory
 					v6 = t62
 					if v6 != 0 {
@@ -8758,7 +8758,7 @@ l0:
 			l27:
 				t66 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t66))
-				t67 := m._rlk_error(v4, i32(-1), i32(36756), v5+i32(16))
+				t67 := m._rlk_error(v4, i32(-1), i32(36993), v5+i32(16))
 				mem = m.memory
 				v6 = t67
 				if v6 != 0 {
@@ -8832,7 +8832,7 @@ l0:
 					v9 = v5 + i32(48) + v8<<2
 					store32(mem, uint32(v9), uint32(v14))
 					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(69304))
+					t75 := m._strcspn(v14, i32(69614))
 					mem = m.memory
 					v10 = v14 + t75
 					mem[uint32(v10)] = byte(i32(0))
@@ -8853,7 +8853,7 @@ l0:
 						v7 = t79
 						store32(mem, uint64(uint32(v5))+4, uint32(v9))
 						store32(mem, uint32(v5), uint32(v7))
-						t80 := m._rlk_error(v4, i32(-1), i32(31582), v5)
+						t80 := m._rlk_error(v4, i32(-1), i32(31819), v5)
 						mem = m.memory
 						v6 = t80
 					}
@@ -9082,7 +9082,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(69304))
+									t9 := m._strcspn(v8, i32(69614))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9135,7 +9135,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(23161), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(23398), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9174,7 +9174,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(36756), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(36993), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9338,7 +9338,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(45211)
+		return i32(45480)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9406,8 +9406,8 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(69392)
-		v1 = i32(37528)
+		v2 = i32(69712)
+		v1 = i32(37765)
 	l2:
 		{
 			t1 := m._strstr(v0, v1)
@@ -9421,7 +9421,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(69704)
+		v2 = i32(70024)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9446,51 +9446,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(69712)
+		v2 = i32(70032)
 		{
-			t6 := m._strstr(v0, i32(44784))
+			t6 := m._strstr(v0, i32(45053))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(69720)
-			t7 := m._strstr(v0, i32(44765))
+			v2 = i32(70040)
+			t7 := m._strstr(v0, i32(45034))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(69728)
-			t8 := m._strstr(v0, i32(41868))
+			v2 = i32(70048)
+			t8 := m._strstr(v0, i32(42178))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(69736)
-			t9 := m._strstr(v0, i32(45536))
+			v2 = i32(70056)
+			t9 := m._strstr(v0, i32(45805))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(69744)
-			t10 := m._strstr(v0, i32(42053))
+			v2 = i32(70064)
+			t10 := m._strstr(v0, i32(42363))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(69752)
-			t11 := m._strstr(v0, i32(22540))
+			v2 = i32(70072)
+			t11 := m._strstr(v0, i32(22777))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(69760)
-			t12 := m._strstr(v0, i32(29360))
+			v2 = i32(70080)
+			t12 := m._strstr(v0, i32(29597))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(69768)
-			t13 := m._strstr(v0, i32(45114))
+			v2 = i32(70088)
+			t13 := m._strstr(v0, i32(45383))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(44575))
-			p15 := i32(69784)
+			t14 := m._strstr(v0, i32(44844))
+			p15 := i32(70104)
 			if t14 != 0 {
-				p15 = i32(69776)
+				p15 = i32(70096)
 			}
 			v2 = p15
 		}
@@ -9663,14 +9663,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l11
 			}
-			t24 := m._strcspn(v7, i32(69304))
+			t24 := m._strcspn(v7, i32(69614))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(69082), v7, t24)
+			m._finish(v0, v2+i32(24), i32(69392), v7, t24)
 			mem = m.memory
 			goto l0
 		}
 	l11:
-		t25 := int32(load32(mem, uint32(v6*i32(12)+i32(69796))))
+		t25 := int32(load32(mem, uint32(v6*i32(12)+i32(70116))))
 		v7 = t25
 		{
 			{
@@ -9716,7 +9716,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 								store32(mem, uint64(uint32(v2))+20, uint32(t42))
 								t43 := int32(uint32(v5) / uint32(i32(1000)))
 								store32(mem, uint64(uint32(v2))+16, uint32(t43))
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(28482), v2+i32(16))
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(28719), v2+i32(16))
 								mem = m.memory
 								t45 := m._rlk_next_step(i32(56))
 								mem = m.memory
@@ -9875,7 +9875,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			t57 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(68961), v7, t57)
+			m._finish(v0, v2+i32(24), i32(69271), v7, t57)
 			mem = m.memory
 			goto l0
 		}
@@ -9892,10 +9892,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l28:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(69308)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(69618)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(69308)))
-		_ = m._rlk_append(v5, i32(1024), i32(30370), v2)
+		store32(mem, uint32(v2), uint32(i32(69618)))
+		_ = m._rlk_append(v5, i32(1024), i32(30607), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -9938,7 +9938,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(30370), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(30607), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
@@ -10032,9 +10032,9 @@ l0:
 					if t9&i32(192) == i32(128) {
 						goto l7
 					}
-					t10 := int32(load32(mem, uint64(uint32(i32(0)))+68414))
+					t10 := int32(load32(mem, uint64(uint32(i32(0)))+68724))
 					store32(mem, uint32(v9+i32(3)), uint32(t10))
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+68411))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+68721))
 					store32(mem, uint32(v9), uint32(t11))
 					v11 = v0 + i32(10)
 					v10 = v8
@@ -10057,9 +10057,9 @@ l0:
 			}
 		l5:
 			v8 = i32(0)
-			t13 := int32(load32(mem, uint64(uint32(i32(0)))+68414))
+			t13 := int32(load32(mem, uint64(uint32(i32(0)))+68724))
 			store32(mem, uint32(v9+i32(3)), uint32(t13))
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+68411))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+68721))
 			store32(mem, uint32(v9), uint32(t14))
 			v11 = v0 + i32(10)
 			if v10 == 0 {
@@ -10095,9 +10095,9 @@ l0:
 		v8 = v10
 	l10:
 		t19 := v11
-		p18 := i32(69081)
+		p18 := i32(69391)
 		if uint32(v8) < uint32(v3) {
-			p18 = i32(69078)
+			p18 = i32(69388)
 		}
 		_ = m._strcpy(t19, p18)
 		mem = m.memory
@@ -10110,7 +10110,7 @@ l3:
 		t22 := m._redlock_strerror(i32(-8))
 		mem = m.memory
 		store32(mem, uint64(uint32(v6))+64, uint32(t22))
-		_ = m._rlk_append(v9, i32(1024), i32(31894), v6+i32(64))
+		_ = m._rlk_append(v9, i32(1024), i32(32131), v6+i32(64))
 		mem = m.memory
 		goto l16
 	default:
@@ -10118,7 +10118,7 @@ l3:
 			if v8 != 0 {
 				goto l17
 			}
-			v8 = i32(35723)
+			v8 = i32(35960)
 			goto l18
 		l17:
 			t24 := m._redlock_strerror(v8)
@@ -10127,9 +10127,9 @@ l3:
 		}
 	l18:
 		store32(mem, uint64(uint32(v6))+48, uint32(v8))
-		t25 := int32(load32(mem, uint32(v7*i32(12)+i32(69792))))
+		t25 := int32(load32(mem, uint32(v7*i32(12)+i32(70112))))
 		store32(mem, uint64(uint32(v6))+52, uint32(t25))
-		_ = m._rlk_append(v9, i32(1024), i32(31279), v6+i32(48))
+		_ = m._rlk_append(v9, i32(1024), i32(31516), v6+i32(48))
 		mem = m.memory
 		goto l16
 	case 0:
@@ -10147,7 +10147,7 @@ l3:
 					goto l20
 				}
 				store64(mem, uint64(uint32(v6))+96, uint64(v15))
-				_ = m._rlk_append(v9, i32(1024), i32(28310), v6+i32(96))
+				_ = m._rlk_append(v9, i32(1024), i32(28547), v6+i32(96))
 				mem = m.memory
 				goto l16
 			}
@@ -10166,7 +10166,7 @@ l3:
 			if t30 != i32(-4) {
 				goto l20
 			}
-			_ = m._rlk_append(v9, i32(1024), i32(25396), i32(0))
+			_ = m._rlk_append(v9, i32(1024), i32(25633), i32(0))
 			mem = m.memory
 			goto l16
 		}
@@ -10174,7 +10174,7 @@ l3:
 		t32 := m._rlk_drain_strerror(v1, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v6))+80, uint32(t32))
-		_ = m._rlk_append(v9, i32(1024), i32(31894), v6+i32(80))
+		_ = m._rlk_append(v9, i32(1024), i32(32131), v6+i32(80))
 		mem = m.memory
 	}
 l16:
@@ -10273,7 +10273,7 @@ l16:
 				store64(mem, uint64(uint32(v6))+20, uint64(v15))
 				store32(mem, uint64(uint32(v6))+28, uint32(v8))
 				store32(mem, uint64(uint32(v6))+16, uint32(v10))
-				_ = m._rlk_append(v9, i32(1024), i32(60434), v6+i32(16))
+				_ = m._rlk_append(v9, i32(1024), i32(60744), v6+i32(16))
 				mem = m.memory
 				if v11&i32(1) != 0 {
 					goto l29
@@ -10285,7 +10285,7 @@ l16:
 				goto l23
 			}
 		l29:
-			_ = m._rlk_append(v9, i32(1024), i32(60809), i32(0))
+			_ = m._rlk_append(v9, i32(1024), i32(61119), i32(0))
 			mem = m.memory
 			goto l21
 		}
@@ -10306,7 +10306,7 @@ l16:
 		v11 = t59
 		store32(mem, uint64(uint32(v6))+4, uint32(v8))
 		store32(mem, uint32(v6), uint32(v11))
-		_ = m._rlk_append(v9, i32(1024), i32(61004), v6)
+		_ = m._rlk_append(v9, i32(1024), i32(61314), v6)
 	}
 l21:
 	if v4|v7 == 0 {
@@ -10677,25 +10677,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(21992))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(22229))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(21992))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(22229))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(21992))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(21992))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(21992))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(21992))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(21992))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(21992))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(21992))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(21992))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(22229))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10731,16 +10731,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(22103), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(22340), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(43033), i32(39301))
+			t9 := m._fopen(i32(43302), i32(39611))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(22103), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(22340), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10754,7 +10754,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(53877), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(54146), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10765,7 +10765,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(31894), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(32131), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10794,51 +10794,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(30411), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(30648), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(44527), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(44796), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(22559)))
-		t25 := m._sprintf(v5, i32(53599), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(22796)))
+		t25 := m._sprintf(v5, i32(53868), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(60390))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(60700))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(44536)))
-		t27 := m._sprintf(v5, i32(53599), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(44805)))
+		t27 := m._sprintf(v5, i32(53868), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(60390))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(60700))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(34822)))
-		t29 := m._sprintf(v5, i32(53599), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(35059)))
+		t29 := m._sprintf(v5, i32(53868), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(60390))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(60700))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(31999)))
-		t31 := m._sprintf(v5, i32(53599), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(32236)))
+		t31 := m._sprintf(v5, i32(53868), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60390))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60700))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(65296)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(30377), v1)
+		_ = m._sprintf(v5, i32(30614), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -10849,17 +10849,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(21992))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(22229))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(21992))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(21992))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(21992))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(21992))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(21992))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22229))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -11789,7 +11789,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(59355))
+			t10 := m._strstr(v14, i32(59665))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -11800,7 +11800,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+48, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(59011), v5+i32(48))
+			t12 := m._rlk_error(v4, i32(-1), i32(59321), v5+i32(48))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -11818,7 +11818,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(64)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(38094)
+						v0 = i32(38331)
 						goto l6
 					}
 				l5:
@@ -11835,7 +11835,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l19
 						}
-						t41 := m._rlk_error(v4, i32(-1), i32(21945), i32(0))
+						t41 := m._rlk_error(v4, i32(-1), i32(22182), i32(0))
 						mem = m.memory
 						v6 = t41
 						goto l1
@@ -11847,7 +11847,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(38094)
+					v0 = i32(38331)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -11868,7 +11868,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+36, uint32(v0))
 				store32(mem, uint64(uint32(v5))+32, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(31470), v5+i32(32))
+				t19 := m._rlk_error(v4, i32(-1), i32(31707), v5+i32(32))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -11928,7 +11928,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t31 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t31))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t32 := m._rlk_error(v4, i32(-1), i32(35240), v5+i32(16))
+									t32 := m._rlk_error(v4, i32(-1), i32(35477), v5+i32(16))
 									mem = m.memory
 									v6 = t32
 									if v6 == 0 {
@@ -11939,7 +11939,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(27563), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(27800), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12017,7 +12017,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l22:
-		t44 := m._rlk_error(v4, i32(-1), i32(67695), i32(0))
+		t44 := m._rlk_error(v4, i32(-1), i32(68005), i32(0))
 		v6 = t44
 	}
 l1:
@@ -12096,7 +12096,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v9+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(30276), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(30513), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l7
@@ -12108,13 +12108,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v8*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v9))
 						t14 := v5
-						p13 := i32(34168)
+						p13 := i32(34405)
 						if v2 != 0 {
-							p13 = i32(35352)
+							p13 = i32(35589)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(42792), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(43102), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l7
@@ -12124,12 +12124,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v9 = t6
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t8 := v5
-				p7 := i32(69308)
+				p7 := i32(69618)
 				if uint32(v9) > uint32(i32(1)) {
-					p7 = i32(42450)
+					p7 = i32(42760)
 				}
 				store32(mem, uint64(uint32(t8))+4, uint32(p7))
-				t9 := m._rlk_error(v4, i32(-1), i32(30838), v5)
+				t9 := m._rlk_error(v4, i32(-1), i32(31075), v5)
 				mem = m.memory
 				v6 = t9
 				goto l5
@@ -12642,7 +12642,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78456), v0)
+		t1 := m._clock_gettime(i32(78776), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12671,7 +12671,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78456), v1)
+		t1 := m._clock_gettime(i32(78776), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12692,7 +12692,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78452), v1)
+		t1 := m._clock_gettime(i32(78772), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12734,7 +12734,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+65832, uint32(v3))
-		_ = m._clock_gettime(i32(78452), v2)
+		_ = m._clock_gettime(i32(78772), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(65320)
 		{
@@ -12755,52 +12755,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(70016))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(70016))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(70016))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(70016))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(70016))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(70016))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(70016))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(70016))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(70016))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(70016))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(70016))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(70016))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(70016))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(70016))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(70016))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(70336))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(70016))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(70336))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -12991,7 +12991,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(65864)
-		store32(mem, uint32(v18), uint32(i32(69308)))
+		store32(mem, uint32(v18), uint32(i32(69618)))
 		v19 = v17 + i32(65856)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(65848)), uint32(v15))
@@ -13008,7 +13008,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(36477)
+				v13 = i32(36714)
 				goto l5
 			}
 		l4:
@@ -13187,7 +13187,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(11999)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(12236)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		return
 	l5:
@@ -13200,7 +13200,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t4 + p3
 			t5 := int32(mem[uint64(uint32(v1))+4])
 			if t5 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(21186)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(21423)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				return
 			}
@@ -13244,7 +13244,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					goto l8
 				}
 				v3 = i32(11)
-				v2 = i32(22793)
+				v2 = i32(23030)
 				goto l9
 			}
 			t10 := int32(mem[uint32(v3+i32(652))])
@@ -13265,7 +13265,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 	l8:
 		v3 = i32(8)
-		v2 = i32(25668)
+		v2 = i32(25905)
 	l9:
 		{
 			t20 := int32(load32(mem, uint32(v4)))
@@ -13292,7 +13292,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t26 := m._rlk_clock_us()
 		mem = m.memory
 		v6 = t26
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+70040))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+70360))
 		v7 = t27
 		{
 			v3 = v5 + v2*i32(12312)
@@ -13324,7 +13324,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					if t39 == 0 {
 						goto l13
 					}
-					store32(mem, uint64(uint32(v0))+4, uint32(i32(22793)))
+					store32(mem, uint64(uint32(v0))+4, uint32(i32(23030)))
 					store32(mem, uint32(v0), uint32(i32(11)))
 					return
 				}
@@ -13374,7 +13374,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		return
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(69308)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(69618)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 }
@@ -13620,7 +13620,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(25654)
+			v8 = i32(25891)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(70108))))
 			if t9 != i32(3) {
@@ -13684,7 +13684,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+32, uint64(t6+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(66992)
-			_ = m._snprintf(v1, i32(96), i32(31897), v5+i32(32))
+			_ = m._snprintf(v1, i32(96), i32(32134), v5+i32(32))
 			mem = m.memory
 			v8 = i32(62)
 			goto l1
@@ -13719,18 +13719,18 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				goto l2
 			}
 			v8 = i32(53)
-			v12 = i32(36340)
+			v12 = i32(36577)
 			goto l3
 		}
 	l2:
-		v9 = i32(60783)
+		v9 = i32(61093)
 		v8 = i32(54)
-		v12 = i32(36384)
+		v12 = i32(36621)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l4
 		case 1:
-			v9 = i32(42019)
+			v9 = i32(42329)
 			v8 = i32(55)
 			goto l4
 		default:
@@ -13741,20 +13741,20 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p17
 		}
 	l3:
-		v9 = i32(69308)
+		v9 = i32(69618)
 	l4:
 		store32(mem, uint32(v5+i32(16)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+4, uint32(v12))
 		t18 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+8, uint64(t18+i64(1)))
 		t20 := v5
-		p19 := i32(68888)
+		p19 := i32(69198)
 		if v11 != 0 {
-			p19 = i32(69308)
+			p19 = i32(69618)
 		}
 		store32(mem, uint32(t20), uint32(p19))
 		v1 = v1 + v2*i32(96) + i32(66992)
-		_ = m._snprintf(v1, i32(96), i32(30941), v5)
+		_ = m._snprintf(v1, i32(96), i32(31178), v5)
 		mem = m.memory
 	}
 l1:
@@ -14770,7 +14770,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(49736), i32(7), i64(0), i32(69308), i32(29202), i32(0))
+		m._rlk_warn(v0+i32(49736), i32(7), i64(0), i32(69618), i32(29439), i32(0))
 	}
 l0:
 	return v2
@@ -14804,12 +14804,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(69308)
+				p6 := i32(69618)
 				if t5 != 0 {
-					p6 = i32(60635)
+					p6 = i32(0xee11)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(30563), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(30800), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -14820,7 +14820,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(44980), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(45249), i32(0))
 			}
 		}
 	l3:
@@ -14949,12 +14949,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(23289), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(23526), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(28997), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(29234), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -14974,7 +14974,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(31600), v7)
+				_ = m._rlk_error(v6, v1, i32(31837), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15223,11 +15223,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(46617)))
+			store32(mem, uint32(v2), uint32(i32(46886)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(66992)
-			_ = m._snprintf(v0, i32(96), i32(28327), v2)
+			_ = m._snprintf(v0, i32(96), i32(28564), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15247,9 +15247,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(30416)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(30653)))
 		v0 = v3 + v4*i32(96) + i32(66992)
-		_ = m._snprintf(v0, i32(96), i32(28327), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(28564), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15639,147 +15639,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(37194)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(59812)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(37194)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(37431)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(60122)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(37431)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(34646)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(69120), v4+i32(320))
+		m._put(v4+i32(480), i32(69430), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37194), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37431), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(37209)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(60070)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(37209)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(37446)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(60380)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(37446)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(34646)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(69120), v4+i32(304))
+		m._put(v4+i32(480), i32(69430), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37209), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37446), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(34409)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(37310)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(59714)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(37310)))
-		m._put(v4+i32(480), i32(69120), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(34646)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(37547)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(60024)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(37547)))
+		m._put(v4+i32(480), i32(69430), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(37310), i32(0), i32(35716), i32(44511), t6)
+		m._line(v4+i32(480), i32(37547), i32(0), i32(35953), i32(44780), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(37310), i32(0), i32(35716), i32(36617), t7)
+		m._line(v4+i32(480), i32(37547), i32(0), i32(35953), i32(36854), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(37310), i32(0), i32(35716), i32(38801), t8)
+		m._line(v4+i32(480), i32(37547), i32(0), i32(35953), i32(39111), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(34409)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(37222)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(59984)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(37222)))
-		m._put(v4+i32(480), i32(69120), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(34646)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(37459)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(60294)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(37459)))
+		m._put(v4+i32(480), i32(69430), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(37222), i32(0), i32(21542), i32(23609), t9)
+		m._line(v4+i32(480), i32(37459), i32(0), i32(21779), i32(23846), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(37222), i32(0), i32(21542), i32(41020), t10)
+		m._line(v4+i32(480), i32(37459), i32(0), i32(21779), i32(41330), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(37222), i32(0), i32(21542), i32(28972), t11)
+		m._line(v4+i32(480), i32(37459), i32(0), i32(21779), i32(29209), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(37412)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(59934)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(37412)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(37649)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(60244)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(37649)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(34646)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(69120), v4+i32(256))
+		m._put(v4+i32(480), i32(69430), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37412), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37649), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(37396)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(59503)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(37396)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(37633)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(59813)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(37633)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(34646)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(69120), v4+i32(240))
+		m._put(v4+i32(480), i32(69430), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37396), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37633), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(34409)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(37295)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(59841)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(37295)))
-		m._put(v4+i32(480), i32(69120), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(34646)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(37532)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(60151)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(37532)))
+		m._put(v4+i32(480), i32(69430), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(37295), i32(0), i32(41170), i32(37507), t14)
+		m._line(v4+i32(480), i32(37532), i32(0), i32(41480), i32(37744), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(37295), i32(0), i32(41170), i32(45381), t15)
+		m._line(v4+i32(480), i32(37532), i32(0), i32(41480), i32(45650), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(37338)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(60053)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(37338)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(37575)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(60363)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(37575)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(34646)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(69120), v4+i32(208))
+		m._put(v4+i32(480), i32(69430), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37338), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37575), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(37325)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(59775)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(37325)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(34409)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(37562)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(60085)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(37562)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(34646)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(69120), v4+i32(192))
+		m._put(v4+i32(480), i32(69430), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37325), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37562), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(28713)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(59568)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(28713)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(42090)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(28950)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(59878)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(28950)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(42400)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(69120), v4+i32(176))
+		m._put(v4+i32(480), i32(69430), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(28713), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(28950), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(44505)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(60030)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(44505)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(42090)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(44774)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(60340)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(44774)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(42400)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(69120), v4+i32(160))
+		m._put(v4+i32(480), i32(69430), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(44505), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(44774), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(38037)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(59367)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(38037)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(42090)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(38274)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(59677)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(38274)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(42400)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(69120), v4+i32(144))
+		m._put(v4+i32(480), i32(69430), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(38037), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(38274), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(27227)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(60129)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(27227)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(42090)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(27464)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(60439)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(27464)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(42400)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(69120), v4+i32(128))
+		m._put(v4+i32(480), i32(69430), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(27227), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(27464), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -15787,11 +15787,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(35358)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(59425)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(35358)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(42090)))
-		m._put(v4+i32(480), i32(69120), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(35595)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(59735)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(35595)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(42400)))
+		m._put(v4+i32(480), i32(69430), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -15847,7 +15847,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(35358), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(35595), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -15857,11 +15857,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(42090)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(38654)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(59608)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(38654)))
-		m._put(v4+i32(480), i32(69120), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(42400)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(38964)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(59918)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(38964)))
+		m._put(v4+i32(480), i32(69430), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -15882,7 +15882,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(38654), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(38964), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -15894,11 +15894,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(42090)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(38654)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(59608)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(38654)))
-		m._put(v4+i32(480), i32(69120), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(42400)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(38964)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(59918)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(38964)))
+		m._put(v4+i32(480), i32(69430), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -15906,21 +15906,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(70116))))
+			t46 := int32(load32(mem, uint32(v2+i32(70436))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(70112))))
+			t47 := int32(load32(mem, uint32(v2+i32(70432))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(70120))))
+			t49 := int32(load32(mem, uint32(v2+i32(70440))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(69120), v4+i32(64))
+			m._put(v4+i32(480), i32(69430), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(70124)
+			v7 = v2 + i32(70444)
 			v2 = i32(0)
 		l12:
 			{
@@ -15941,11 +15941,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(36843)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(30190)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(59661)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(30190)))
-			m._put(v4+i32(480), i32(69120), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(37080)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(30427)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(59971)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(30427)))
+			m._put(v4+i32(480), i32(69430), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -15965,9 +15965,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+38271])
+							t57 := int32(mem[uint64(uint32(i32(0)))+38508])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+38267))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+38504))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -15978,12 +15978,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(22107), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(22344), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(25816), t62, i32(42062), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(26053), t62, i32(42372), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -15991,7 +15991,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(36588), i32(0))
+				m._put(v4+i32(480), i32(36825), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16003,10 +16003,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(69101), v4+i32(16))
+				m._put(v4+i32(480), i32(69411), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(23071), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(23308), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16020,11 +16020,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(36843)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(30190)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(59661)))
-		store32(mem, uint32(v4), uint32(i32(30190)))
-		m._put(v4+i32(480), i32(69120), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(37080)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(30427)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(59971)))
+		store32(mem, uint32(v4), uint32(i32(30427)))
+		m._put(v4+i32(480), i32(69430), v4)
 		mem = m.memory
 	}
 l1:
@@ -16101,7 +16101,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(46634)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(46903)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16152,7 +16152,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(69114), v6)
+	m._put(v0, i32(69424), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16162,15 +16162,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(23609)))
+	store32(mem, uint32(v4), uint32(i32(23846)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(42546)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(42856)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(11802)
+	v6 = i32(12039)
 	v1 = i32(0)
 l10:
 	{
@@ -16260,7 +16260,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(68806)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(69116)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16358,7 +16358,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(68807)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(69117)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16373,7 +16373,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(60396)
+		v6 = i32(60706)
 	}
 l0:
 	{
@@ -16408,9 +16408,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(69099)
+		p77 := i32(69409)
 		if v3 != 0 {
-			p77 = i32(68809)
+			p77 = i32(69119)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16495,7 +16495,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(70081))])
+					t3 := int32(mem[uint32(v8<<3+i32(70401))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16526,7 +16526,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(70084))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(70404))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16580,9 +16580,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(70048))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(70368))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(70048))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(70368))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16616,14 +16616,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(36514)
+			v6 = i32(36751)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(47074)
+				p34 := i32(47343)
 				if v8 == i32(34) {
-					p34 = i32(68803)
+					p34 = i32(69113)
 				}
 				v6 = p34
 				fallthrough
@@ -16678,14 +16678,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(28603)
+	v3 = i32(28840)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+65285])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(41379)
+		v3 = i32(41689)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -16693,7 +16693,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(41348)
+			p4 = i32(41658)
 		}
 		v3 = p4
 	}
@@ -16707,7 +16707,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(44658), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(44927), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -16716,7 +16716,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(49736), i32(4), i64(0), v3, i32(31894), v2)
+		m._rlk_warn(v0+i32(49736), i32(4), i64(0), v3, i32(32131), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -16774,7 +16774,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(75968)
+				v6 = i32(76288)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -16794,7 +16794,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(68929))
+							t11 := m._strstr(v4, i32(69239))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -16808,12 +16808,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(26628)
+						p14 := i32(26865)
 						if v5 != 0 {
-							p14 = i32(50486)
+							p14 = i32(50755)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(31199), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(31436), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -16833,7 +16833,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(31894), v3)
+			t17 := m._rlk_error(v2, v8, i32(32131), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -16934,7 +16934,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(35746), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(35983), i32(0))
 		v9 = t32
 	}
 l8:
@@ -16984,7 +16984,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(40833), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(41143), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17085,7 +17085,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(35746), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(35983), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17120,7 +17120,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(75968)
+	v4 = i32(76288)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17170,13 +17170,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(69308)
+			p10 := i32(69618)
 			if v5 != 0 {
-				p10 = i32(69098)
+				p10 = i32(69408)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(30936), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(31173), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17192,7 +17192,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(48789), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(49058), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17209,7 +17209,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(28145), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(28382), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17246,13 +17246,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(69308)
+		p25 := i32(69618)
 		if v5 != 0 {
-			p25 = i32(69098)
+			p25 = i32(69408)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(30936), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(31173), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17274,14 +17274,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(45721)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(45990)))
 		t30 := v2
-		p29 := i32(69308)
+		p29 := i32(69618)
 		if v4 != 0 {
-			p29 = i32(69082)
+			p29 = i32(69392)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(30936), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(31173), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17294,7 +17294,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(30959), v2)
+	_ = m._snprintf(v0, i32(64), i32(31196), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17366,7 +17366,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(77408)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(77728)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17415,7 +17415,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(75968)
+	v4 = i32(76288)
 	mem := m.memory
 	{
 	l3:
@@ -17430,7 +17430,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(31894), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(32131), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17461,13 +17461,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(28417), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(28654), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(75968)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(76288)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(31894), v2)
+			_ = m._snprintf(v0, i32(128), i32(32131), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17520,23 +17520,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+75968))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+76288))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+60961))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+61271))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+60953))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+61263))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+0xee11))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+61255))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+60937))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+61247))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+60929))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+61239))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+60921))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+61231))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+60913))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+61223))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17547,19 +17547,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+75968))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+76288))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+28859))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+29096))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+28851))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+29088))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+28843))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+29080))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+28835))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+29072))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+28827))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+29064))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17606,15 +17606,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(31930)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(32167)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+45590))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+45859))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+45582))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+45851))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+45574))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+45843))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+45566))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+45835))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17636,33 +17636,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(41320)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(41630)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+35031))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+35268))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+35023))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+35260))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+35015))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+35252))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(75968)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(76288)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+30182))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+30419))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+30177))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+30414))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+30169))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+30406))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+30161))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+30398))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+30153))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+30390))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+30145))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+30382))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -17671,7 +17671,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(77408)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(77728)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -17713,7 +17713,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(12060), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(12297), i32(0))
 		v3 = t5
 	}
 l0:
@@ -17725,7 +17725,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(77408)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(77728)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -17767,7 +17767,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(12060), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(12297), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -17799,7 +17799,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(31600), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(31837), v3)
 		v1 = t10
 	}
 l3:
@@ -17819,7 +17819,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l0
 				}
-				v3 = i32(12130)
+				v3 = i32(12367)
 				t1 := int32(load32(mem, uint32(v1)))
 				v4 = t1
 				if uint32(v4) < uint32(i32(4)) {
@@ -17860,7 +17860,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(28797)
+				v3 = i32(29034)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -17870,16 +17870,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(45196), i32(14))
+					t8 := m._memcmp(v1, i32(45465), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(34849)
+					v3 = i32(35086)
 					goto l1
 				}
 			l4:
-				v3 = i32(34913)
+				v3 = i32(35150)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -17891,7 +17891,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(35035)
+			v3 = i32(35272)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -17901,7 +17901,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(31894), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(32131), v2)
 		v1 = t13
 	}
 l5:
@@ -17924,7 +17924,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(30013), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(30250), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -17956,7 +17956,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(28409), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(28646), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -17989,16 +17989,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(75968)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(76288)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(31566), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(31803), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(31600), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(31837), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18009,7 +18009,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(31894), v2)
+		_ = m._rlk_error(v1, v0, i32(32131), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18025,7 +18025,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(50685), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(50954), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18077,7 +18077,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(51151))
+						t10 := m._rlk_environment_get(i32(51420))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18086,12 +18086,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(41826), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(42136), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(38244)
+						v6 = i32(38481)
 						goto l5
 					}
 				l5:
@@ -18113,7 +18113,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18136,7 +18136,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(36853)
+						v1 = i32(37090)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18152,7 +18152,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18173,9 +18173,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(37653)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(37890)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18202,7 +18202,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18212,7 +18212,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18226,9 +18226,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(53302)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(53571)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18245,7 +18245,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18276,10 +18276,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(75968)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(76288)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(31566), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(31803), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18287,7 +18287,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(31600), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(31837), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18296,7 +18296,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(31600), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(31837), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18356,7 +18356,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(48934))
+				t62 := m._rlk_environment_get(i32(49203))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18369,7 +18369,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(48934)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(49203)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18385,7 +18385,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(60301)
+								v1 = i32(60611)
 								goto l27
 							}
 						l28:
@@ -18398,7 +18398,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(31879), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(32116), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18417,16 +18417,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(29379)))
-						t73 := m._rlk_error(v2, i32(-1), i32(41742), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(29616)))
+						t73 := m._rlk_error(v2, i32(-1), i32(0xa444), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(29379)))
-					t74 := m._rlk_error(v2, i32(-1), i32(48808), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(29616)))
+					t74 := m._rlk_error(v2, i32(-1), i32(49077), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18474,7 +18474,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(31450), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(31687), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18623,7 +18623,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(29898), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(30135), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -18674,7 +18674,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(42537)
+					v3 = i32(42847)
 					goto l0
 				}
 			l1:
@@ -18688,7 +18688,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(31600), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(31837), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -18792,18 +18792,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(30121)
+			p1 := i32(30358)
 			if v0 != 0 {
-				p1 = i32(22263)
+				p1 = i32(22500)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(50700), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(50969), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(30121), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(30358), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -18825,7 +18825,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(22229), i32(0))
+		_ = m._snprintf(v3, v4, i32(22466), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -18844,7 +18844,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(12032), i32(0))
+						_ = m._snprintf(v3, v4, i32(12269), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -18853,9 +18853,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(75968)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(76288)+i32(328))))
 					v12 = t8
-					v13 = i32(75968) + i32(4)
+					v13 = i32(76288) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -18914,7 +18914,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											v2 = i32(0)
 											v19 = i32(0)
 											{
-												t17 := m._strncmp(v1, i32(22786), i32(6))
+												t17 := m._strncmp(v1, i32(23023), i32(6))
 												mem = m.memory
 												if t17 != 0 {
 													goto l10
@@ -18946,7 +18946,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(60377), i32(2))
+											t22 := m._strncmp(v1, i32(60687), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19028,7 +19028,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(60358), i32(8))
+																				t35 := m._strncmp(v20, i32(60668), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19095,9 +19095,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(58821)
+										p40 := i32(59131)
 										if t39 != 0 {
-											p40 = i32(59027)
+											p40 = i32(59337)
 										}
 										v1 = p40
 										goto l30
@@ -19106,14 +19106,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(59027)
+										v1 = i32(59337)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(69308)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(69308)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(69618)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(69618)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30900), v5+i32(256))
+									_ = m._snprintf(v3, v4, i32(31137), v5+i32(256))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19127,11 +19127,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								case 2:
 									goto l32
 								default:
-									store32(mem, uint64(uint32(v5))+12, uint32(i32(31035)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(69308)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(69308)))
+									store32(mem, uint64(uint32(v5))+12, uint32(i32(31272)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(69618)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(69618)))
 									store32(mem, uint32(v5), uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30900), v5)
+									_ = m._snprintf(v3, v4, i32(31137), v5)
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19155,9 +19155,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(42546)
+										p44 := i32(42856)
 										if v1 == i32(24) {
-											p44 = i32(30121)
+											p44 = i32(30358)
 										}
 										v20 = p44
 									}
@@ -19240,7 +19240,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															case 0, 2:
 																goto l55
 															default:
-																v17 = i32(38691)
+																v17 = i32(39001)
 																v19 = v16 + v2
 																t62 := int32(mem[uint32(v19)])
 																if t62 == 0 {
@@ -19313,7 +19313,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		if v2 == i32(59) {
 																			goto l65
 																		}
-																		v17 = i32(38713)
+																		v17 = i32(39023)
 																		goto l57
 																	}
 																	v2 = v2 + v18
@@ -19372,7 +19372,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																if t79 != 0 {
 																	goto l69
 																}
-																v17 = i32(38361)
+																v17 = i32(38671)
 																goto l57
 															}
 														l69:
@@ -19449,7 +19449,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(41391)
+																			v17 = i32(41701)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19459,11 +19459,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																			goto l72
 																		}
-																		v17 = i32(37783)
+																		v17 = i32(38020)
 																		goto l72
 																	}
 																}
-																v17 = i32(22405)
+																v17 = i32(22642)
 																goto l72
 															}
 														l70:
@@ -19484,7 +19484,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(75968)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(76288)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19514,7 +19514,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(41391)
+																		v17 = i32(41701)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19524,7 +19524,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																		goto l26
 																	}
-																	v17 = i32(37783)
+																	v17 = i32(38020)
 																	goto l57
 																}
 															}
@@ -19538,14 +19538,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(75968)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(76288)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(42546)
+													p109 := i32(42856)
 													if v21 == i32(24) {
-														p109 = i32(30121)
+														p109 = i32(30358)
 													}
 													v1 = p109
 												}
@@ -19556,12 +19556,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(69308)
+												p111 := i32(69618)
 												if v2 != 0 {
-													p111 = i32(69082)
+													p111 = i32(69392)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
-												_ = m._snprintf(v3, v4, i32(30900), v5+i32(192))
+												_ = m._snprintf(v3, v4, i32(31137), v5+i32(192))
 												mem = m.memory
 												v1 = i32(0)
 												goto l1
@@ -19619,20 +19619,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(42546)
+											p54 := i32(42856)
 											if v21 == i32(24) {
-												p54 = i32(30121)
+												p54 = i32(30358)
 											}
 											v1 = p54
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(69308)
+											p57 := i32(69618)
 											if t56 != 0 {
-												p57 = i32(69082)
+												p57 = i32(69392)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
-											_ = m._snprintf(v3, v4, i32(30900), v5+i32(176))
+											_ = m._snprintf(v3, v4, i32(31137), v5+i32(176))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19649,11 +19649,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(50492)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(69308)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(69308)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(50761)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(69618)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(69618)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30900), v5+i32(224))
+									_ = m._snprintf(v3, v4, i32(31137), v5+i32(224))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19710,10 +19710,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(69082)))
-								store32(mem, uint64(uint32(v5))+244, uint32(i32(30121)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(69392)))
+								store32(mem, uint64(uint32(v5))+244, uint32(i32(30358)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
-								_ = m._snprintf(v3, v4, i32(30900), v5+i32(240))
+								_ = m._snprintf(v3, v4, i32(31137), v5+i32(240))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19748,23 +19748,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(47461)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(47730)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(42546)
+								p127 := i32(42856)
 								if v2 != 0 {
-									p127 = i32(30121)
+									p127 = i32(30358)
 								}
 								v1 = p127
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(69308)
+								p130 := i32(69618)
 								if t129 != 0 {
-									p130 = i32(69082)
+									p130 = i32(69392)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
-								_ = m._snprintf(v3, v4, i32(30900), v5+i32(80))
+								_ = m._snprintf(v3, v4, i32(31137), v5+i32(80))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19783,22 +19783,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(75968)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(76288)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
 											t145 := int32(load32(mem, uint32(v0+i32(552))))
 											v19 = t145
-											store32(mem, uint64(uint32(v5))+44, uint32(i32(35441)))
+											store32(mem, uint64(uint32(v5))+44, uint32(i32(35678)))
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(69308)
+											p146 := i32(69618)
 											if v2 != 0 {
-												p146 = i32(69082)
+												p146 = i32(69392)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
-											_ = m._snprintf(v3, v4, i32(30900), v5+i32(32))
+											_ = m._snprintf(v3, v4, i32(31137), v5+i32(32))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19806,22 +19806,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(75968)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(76288)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
 										t139 := int32(load32(mem, uint32(v0+i32(548))))
 										v19 = t139
-										store32(mem, uint64(uint32(v5))+60, uint32(i32(35422)))
+										store32(mem, uint64(uint32(v5))+60, uint32(i32(35659)))
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(69308)
+										p140 := i32(69618)
 										if v2 != 0 {
-											p140 = i32(69082)
+											p140 = i32(69392)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
-										_ = m._snprintf(v3, v4, i32(30900), v5+i32(48))
+										_ = m._snprintf(v3, v4, i32(31137), v5+i32(48))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -19838,26 +19838,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(75968)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(76288)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
 										t154 := int32(load32(mem, uint32(v0+i32(560))))
 										t156 := v5
-										p155 := i32(23656)
+										p155 := i32(23893)
 										if t154 != 0 {
-											p155 = i32(36938)
+											p155 = i32(37175)
 										}
 										store32(mem, uint64(uint32(t156))+28, uint32(p155))
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(69308)
+										p157 := i32(69618)
 										if v19 != 0 {
-											p157 = i32(69082)
+											p157 = i32(69392)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
-										_ = m._snprintf(v3, v4, i32(30900), v5+i32(16))
+										_ = m._snprintf(v3, v4, i32(31137), v5+i32(16))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -19869,7 +19869,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+64, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(31894), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(32131), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19880,25 +19880,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(42546)
+				p161 := i32(42856)
 				if v19 == i32(24) {
-					p161 = i32(30121)
+					p161 = i32(30358)
 				}
 				v1 = p161
 			}
 		l47:
 			t162 := int32(mem[uint32(v1)])
 			v2 = t162
-			store32(mem, uint64(uint32(v5))+220, uint32(i32(40958)))
+			store32(mem, uint64(uint32(v5))+220, uint32(i32(41268)))
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(69308)
+			p163 := i32(69618)
 			if v2 != 0 {
-				p163 = i32(69082)
+				p163 = i32(69392)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
-			_ = m._snprintf(v3, v4, i32(30900), v5+i32(208))
+			_ = m._snprintf(v3, v4, i32(31137), v5+i32(208))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -19917,15 +19917,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(42546)
+						p167 := i32(42856)
 						if v1 == i32(24) {
-							p167 = i32(30121)
+							p167 = i32(30358)
 						}
 						v9 = p167
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(75968)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(76288)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20071,20 +20071,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70256)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70576)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70256)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70576)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
-			v20 = i32(30121)
-			v0 = i32(69308)
+			v20 = i32(30358)
+			v0 = i32(69618)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(75968)+v1)))
+				t188 := int32(load32(mem, uint32(i32(76288)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20094,9 +20094,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t189
 				store32(mem, uint64(uint32(v5))+132, uint32(v20))
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
-				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(30936), v5+i32(128))
+				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(31173), v5+i32(128))
 				mem = m.memory
-				v0 = i32(69098)
+				v0 = i32(69408)
 				v20 = v19
 			}
 		l111:
@@ -20108,33 +20108,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t191
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
-			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(31442), v5+i32(112))
+			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(31679), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(69308)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(69308)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(69618)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(69618)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
-			_ = m._snprintf(v3, v4, i32(30900), v5+i32(96))
+			_ = m._snprintf(v3, v4, i32(31137), v5+i32(96))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(53484), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(53753), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(69308)
+		p196 := i32(69618)
 		if v1 != 0 {
-			p196 = i32(69082)
+			p196 = i32(69392)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
-		_ = m._snprintf(v3, v4, i32(30900), v5+i32(144))
+		_ = m._snprintf(v3, v4, i32(31137), v5+i32(144))
 		v1 = i32(0)
 	}
 l1:
@@ -21866,7 +21866,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(70640)))
+		store32(mem, uint32(v7), uint32(i32(70960)))
 		store32(mem, uint64(uint32(v7))+120, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21964,7 +21964,7 @@ l0:
 		v6 = v0 + v1*i32(24)
 		t9 := int32(mem[uint32(v6+i32(145))])
 		if t9 != 0 {
-			m.___assert_fail(i32(44626), i32(46298), i32(402), i32(37576))
+			m.___assert_fail(i32(44895), i32(46567), i32(402), i32(37813))
 			panic("unreachable")
 		}
 		t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22317,7 +22317,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(28123), i32(46298), i32(46), i32(36285))
+			m.___assert_fail(i32(28360), i32(46567), i32(46), i32(36522))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -22423,7 +22423,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t18 := int32(mem[uint32(v2+i32(-5))])
 					if t18 != 0 {
-						m.___assert_fail(i32(44626), i32(46298), i32(402), i32(37576))
+						m.___assert_fail(i32(44895), i32(46567), i32(402), i32(37813))
 						panic("unreachable")
 					}
 					t19 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22450,7 +22450,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t26 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t26
 		if v2 == 0 {
-			m.___assert_fail(i32(28123), i32(46298), i32(46), i32(36285))
+			m.___assert_fail(i32(28360), i32(46567), i32(46), i32(36522))
 			panic("unreachable")
 		}
 		t27 := v0
@@ -22753,7 +22753,7 @@ l1:
 		t12 := int32(load32(mem, uint32(v1+i32(-96))))
 		v0 = t12
 		if v0 == 0 {
-			m.___assert_fail(i32(28123), i32(46298), i32(46), i32(36285))
+			m.___assert_fail(i32(28360), i32(46567), i32(46), i32(36522))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-128)
@@ -23521,7 +23521,7 @@ l23:
 		}
 		v6 = p50
 		if uint32(t51) < uint32(v6) {
-			m.___assert_fail(i32(28123), i32(46298), i32(46), i32(36285))
+			m.___assert_fail(i32(28360), i32(46567), i32(46), i32(36522))
 			panic("unreachable")
 		}
 		t52 := v0
@@ -24706,7 +24706,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(58590), i32(46352), i32(128), i32(23706))
+			m.___assert_fail(i32(58900), i32(46621), i32(128), i32(23943))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -24758,7 +24758,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(21816), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(22053), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -25093,7 +25093,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(50628), i32(46352), i32(205), i32(37586))
+		m.___assert_fail(i32(50897), i32(46621), i32(205), i32(37823))
 		panic("unreachable")
 	}
 l0:
@@ -28106,7 +28106,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v1))+308))
 		store32(mem, uint64(uint32(v1))+308, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(70648)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(70968)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -28513,7 +28513,7 @@ l1:
 					mem = m.memory
 				}
 			l26:
-				m._rlk_node_down(v10, i32(70844))
+				m._rlk_node_down(v10, i32(71164))
 				mem = m.memory
 			}
 		l25:
@@ -28563,7 +28563,7 @@ l1:
 								store32(mem, uint32(v2), uint32(v16+i32(1)))
 								store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 								store32(mem, uint64(uint32(v2))+8, uint32(v11))
-								m._rlk_trace(v15, i32(22059), v2)
+								m._rlk_trace(v15, i32(22296), v2)
 								mem = m.memory
 								store64(mem, uint32(v10+i32(1440)), uint64(i64(0)))
 								{
@@ -28590,7 +28590,7 @@ l1:
 										m._rlk_retry_reset(v10 + i32(168))
 										mem = m.memory
 										mem[uint64(uint32(v10))+13] = byte(i32(0))
-										m._rlk_node_down(v10, i32(71040))
+										m._rlk_node_down(v10, i32(71360))
 										mem = m.memory
 										goto l32
 									case 0:
@@ -29040,7 +29040,7 @@ l1:
 					t187 := v9
 					v8 = t186 + i32(1)
 					store32(mem, uint64(uint32(t187))+308, uint32(v8))
-					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(71236)), uint32(i32(196)))
+					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(71556)), uint32(i32(196)))
 				}
 			l61:
 				v4 = i64(1)
@@ -29962,15 +29962,15 @@ l1:
 		t62 := int32(load32(mem, uint64(uint32(v0))+4))
 		v6 = t62
 		t64 := v3 + i32(16)
-		p63 := i32(69308)
+		p63 := i32(69618)
 		if uint64(v8) < uint64(v9) {
-			p63 = i32(12275)
+			p63 = i32(12512)
 		}
 		store32(mem, uint32(t64), uint32(p63))
 		t65 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t65))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(30526), v3)
+		m._rlk_trace(v1, i32(30763), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+160] = byte(i32(0))
 		v9 = i64(-1)
@@ -30112,7 +30112,7 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		v1 = t18
 		t19 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t19+i32(1)))
-		m._rlk_trace(v1, i32(28861), v2)
+		m._rlk_trace(v1, i32(29098), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+152, uint64(i64(-1)))
 		{
@@ -30535,7 +30535,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+14] = byte(v5)
-	v4 = i32(69308)
+	v4 = i32(69618)
 	{
 		if v5 != 0 {
 			goto l0
@@ -30562,13 +30562,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(22129), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(22366), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(31894), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(32131), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(520)
@@ -30612,7 +30612,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(31894), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(32131), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -30682,7 +30682,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+648, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(652), i32(192), i32(31894), v3+i32(16))
+			_ = m._snprintf(v0+i32(652), i32(192), i32(32131), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -30697,7 +30697,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+16, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(652), i32(192), i32(22671), v3)
+		_ = m._snprintf(v0+i32(652), i32(192), i32(22908), v3)
 		mem = m.memory
 	}
 l11:
@@ -32392,7 +32392,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(28310), v2)
+	m._rlk_trace(v5, i32(28547), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -34106,7 +34106,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 	l4:
 		t26 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t26+i32(1)))
-		m._rlk_trace(v7, i32(22564), v2)
+		m._rlk_trace(v7, i32(22801), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -35121,7 +35121,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(45553), i32(46371), i32(205), i32(42492))
+		m.___assert_fail(i32(45822), i32(46640), i32(205), i32(42802))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -35925,7 +35925,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(58564), i32(46335), i32(133), i32(42477))
+			m.___assert_fail(i32(58874), i32(46604), i32(133), i32(42787))
 			panic("unreachable")
 		}
 		{
@@ -36583,7 +36583,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(23094), i32(46424), i32(315), i32(32003))
+			m.___assert_fail(i32(23331), i32(46693), i32(315), i32(32240))
 			panic("unreachable")
 		}
 		{
@@ -36659,7 +36659,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				v6 = t17
 				t18 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t18+i32(1)))
-				m._rlk_trace(v6, i32(36295), v4+i32(32))
+				m._rlk_trace(v6, i32(36532), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l4
@@ -36702,7 +36702,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1232, uint32(t25))
 					t26 := int64(load64(mem, uint64(uint32(v2))+36))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t26, i64(32))))
-					_ = m._snprintf(v0+i32(1236), i32(192), i32(30411), v4+i32(16))
+					_ = m._snprintf(v0+i32(1236), i32(192), i32(30648), v4+i32(16))
 					mem = m.memory
 					goto l7
 				}
@@ -36726,7 +36726,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+648, uint32(t31))
 				t32 := int64(load64(mem, uint64(uint32(v2))+36))
 				store64(mem, uint32(v4), uint64(i64_rotl(t32, i64(32))))
-				_ = m._snprintf(v0+i32(652), i32(192), i32(30411), v4)
+				_ = m._snprintf(v0+i32(652), i32(192), i32(30648), v4)
 				mem = m.memory
 				goto l10
 			}
@@ -36982,11 +36982,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(69308)
+			v5 = i32(69618)
 			goto l9
 		}
 	l8:
-		v5 = i32(69023)
+		v5 = i32(69333)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -37010,7 +37010,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(652)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(30916), v3)
+	m._rlk_trace(v10, i32(31153), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+14])
@@ -37499,7 +37499,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(31607), v2)
+	m._rlk_trace(v3, i32(31844), v2)
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -37634,7 +37634,7 @@ l0:
 			v5 = t26
 			t27 := int32(load32(mem, uint32(v5)))
 			t28 := int32(load32(mem, uint64(uint32(t27))+4))
-			m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(71432))
+			m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(71752))
 			mem = m.memory
 			t29 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t29)*i32(24)
@@ -37777,7 +37777,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(71432))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(71752))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -37965,7 +37965,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t29
 					t30 := int32(load32(mem, uint32(v5)))
 					t31 := int32(load32(mem, uint64(uint32(t30))+4))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(71680))
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72000))
 					mem = m.memory
 					t32 := int32(mem[uint64(uint32(v3))+22])
 					v12 = v3 + (i32(0)-t32)*i32(24)
@@ -38013,7 +38013,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					t44 := int32(load32(mem, uint32(v12+i32(16))))
 					store32(mem, uint64(uint32(t43))+4, uint32(t44))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m._rlk_trace(v12, i32(28380), v2)
+					m._rlk_trace(v12, i32(28617), v2)
 					mem = m.memory
 					t45 := int32(load32(mem, uint32(v0)))
 					v5 = t45
@@ -38033,7 +38033,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t50
 				t51 := int32(load32(mem, uint32(v5)))
 				t52 := int32(load32(mem, uint64(uint32(t51))+4))
-				m.t0[uint(t52)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(71680))
+				m.t0[uint(t52)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72000))
 				mem = m.memory
 			}
 		l8:
@@ -38062,7 +38062,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(71480)
+			v2 = i32(71800)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -38749,21 +38749,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(22434)
+	p3 := i32(22671)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(31509), v3+i32(16))
+	m._rlk_trace(v4, i32(31746), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(69308)
+	p5 := i32(69618)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1040), i32(192), i32(31894), v3)
+	_ = m._snprintf(v0+i32(1040), i32(192), i32(32131), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -39444,7 +39444,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+208))
-			m._rlk_trace(t12, i32(38173), i32(0))
+			m._rlk_trace(t12, i32(38410), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -40319,7 +40319,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t17))+208, uint64(p18))
 				t19 := int64(load64(mem, uint64(uint32(v4))+36))
 				store64(mem, uint32(v5), uint64(i64_rotl(t19, i64(32))))
-				_ = m._snprintf(v7+i32(1040), i32(192), i32(30411), v5)
+				_ = m._snprintf(v7+i32(1040), i32(192), i32(30648), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -40331,7 +40331,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t23 := int32(load32(mem, uint64(uint32(v1))+208))
-				m._rlk_trace(t23, i32(38173), i32(0))
+				m._rlk_trace(t23, i32(38410), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -42204,7 +42204,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v6))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(22706), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(22943), v2)
 		v8 = i32(1)
 	}
 l18:
@@ -43517,7 +43517,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l16
 			}
-			t39 := int32(load32(mem, uint32(v6<<2+i32(71728))))
+			t39 := int32(load32(mem, uint32(v6<<2+i32(72048))))
 			v7 = t39
 		}
 	l16:
@@ -43527,7 +43527,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l17
 			}
-			t41 := int32(load32(mem, uint32(v6<<2+i32(71728))))
+			t41 := int32(load32(mem, uint32(v6<<2+i32(72048))))
 			v3 = t41
 		}
 	l17:
@@ -44975,7 +44975,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t43))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v5, i32(31489), v3)
+						m._rlk_trace(v5, i32(31726), v3)
 						mem = m.memory
 						t44 := int32(load32(mem, uint64(uint32(v1))+208))
 						v5 = t44
@@ -45248,7 +45248,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t103 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v4, i32(31695), v3+i32(16))
+						m._rlk_trace(v4, i32(31932), v3+i32(16))
 						mem = m.memory
 						{
 							t104 := int32(mem[uint64(uint32(v1))+220])
@@ -45360,7 +45360,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							m._rlk_timer_stop(t131+i32(96), v1+i32(40))
 							mem = m.memory
 							t132 := int32(load32(mem, uint64(uint32(v1))+208))
-							m._rlk_trace(t132, i32(23442), i32(0))
+							m._rlk_trace(t132, i32(23679), i32(0))
 							mem = m.memory
 							t133 := int32(load32(mem, uint64(uint32(v1))+216))
 							store32(mem, uint64(uint32(v2))+216, uint32(t133))
@@ -46162,12 +46162,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+208))
 	v3 = t8
 	t10 := v2
-	p9 := i32(22308)
+	p9 := i32(22545)
 	if v1 == i32(-8) {
-		p9 = i32(25582)
+		p9 = i32(25819)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(31500), v2)
+	m._rlk_trace(v3, i32(31737), v2)
 	mem = m.memory
 	{
 		{
@@ -47011,7 +47011,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(71744)))
+	store32(mem, uint32(v0), uint32(i32(72064)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(65)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -47397,7 +47397,7 @@ func (m *Module) fn472(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(71752), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(72072), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -47842,7 +47842,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 														if v14 != i32(14) {
 															goto l4
 														}
-														t18 := m._memcmp(v8+i32(160), i32(45196), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(45465), i32(14))
 														mem = m.memory
 														if t18 == 0 {
 															goto l3
@@ -48871,7 +48871,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if t29 != i32(14) {
 				goto l5
 			}
-			t30 := m._memcmp(v4+i32(160), i32(45196), i32(14))
+			t30 := m._memcmp(v4+i32(160), i32(45465), i32(14))
 			mem = m.memory
 			if t30 == 0 {
 				return
@@ -49605,7 +49605,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+1512))
 		t2 := int64(load64(mem, uint32(t1+i32(1440))))
-		p3 := i32(71824)
+		p3 := i32(72144)
 		if uint64(t2) > uint64(v3) {
 			p3 = v2
 		}
@@ -50050,13 +50050,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(21992))])
+	t2 := int32(mem[uint32(v2+i32(22229))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(21992))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(21992))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(21992))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(22229))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
@@ -50073,39 +50073,39 @@ func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(21992), t1, i32(16))
+		t2 := m._memchr(i32(22229), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(21992), t3, i32(16))
+		t4 := m._memchr(i32(22229), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(21992), t5, i32(16))
+		t6 := m._memchr(i32(22229), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(21992), t7, i32(16))
+		t8 := m._memchr(i32(22229), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(21992))<<4 | (v3-i32(21992))<<8 | (v0 - i32(21992))))
-		v0 = v1 - i32(21992)
+		v5 = int64(uint32((v4-i32(22229))<<4 | (v3-i32(22229))<<8 | (v0 - i32(22229))))
+		v0 = v1 - i32(22229)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(21992)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(22229)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -50224,7 +50224,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(58600), i32(37916), i32(50), i32(36419))
+			m.___assert_fail(i32(58910), i32(38153), i32(50), i32(36656))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -53790,7 +53790,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(45848), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(46117), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -53806,7 +53806,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(0xb444), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(46417), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -53821,13 +53821,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(50709)
+			p7 := i32(50978)
 			if v0 != 0 {
-				p7 = i32(53518)
+				p7 = i32(53787)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
-			t10 := m._rlk_error(t9, i32(-1), i32(31894), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(32131), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -53993,10 +53993,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(68535), i32(46406), i32(95), i32(42506))
+	m.___assert_fail(i32(68845), i32(46675), i32(95), i32(42816))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(68682), i32(46406), i32(94), i32(42506))
+	m.___assert_fail(i32(68992), i32(46675), i32(94), i32(42816))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -55079,12 +55079,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					v7 = i32(1)
 					goto l3
 				}
-				v6 = i32(35643)
+				v6 = i32(35880)
 				t1 := int32(mem[uint64(uint32(v4))+25])
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(42652)
+				v6 = i32(42962)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -55102,7 +55102,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(50720)
+				v6 = i32(50989)
 				goto l1
 			}
 		l4:
@@ -55158,7 +55158,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(42853)
+					v6 = i32(43163)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -55226,10 +55226,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l13
 					}
 					v14 = v4 + i32(56)
-					v12 = i32(30127)
+					v12 = i32(30364)
 					goto l14
 				l13:
-					v12 = i32(36497)
+					v12 = i32(36734)
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
 					if t26 != 0 {
 						goto l12
@@ -55237,7 +55237,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(45204)
+						p28 = i32(45473)
 					}
 					v12 = p28
 				}
@@ -55279,7 +55279,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				l17:
 					store32(mem, uint64(uint32(v5))+68, uint32(v13))
 					store32(mem, uint64(uint32(v5))+64, uint32(i32(65536)))
-					t32 := m._rlk_error(v10, i32(-1), i32(22009), v5+i32(64))
+					t32 := m._rlk_error(v10, i32(-1), i32(22246), v5+i32(64))
 					mem = m.memory
 					v6 = t32
 					goto l19
@@ -55299,7 +55299,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(42242), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(42552), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -55323,7 +55323,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t38 := int32(load32(mem, uint32(v14)))
 					v6 = t38
 					store32(mem, uint64(uint32(v5))+48, uint32(i32(2)))
-					t39 := m._rlk_error(v6, i32(-1), i32(28543), v5+i32(48))
+					t39 := m._rlk_error(v6, i32(-1), i32(28780), v5+i32(48))
 					mem = m.memory
 					v6 = t39
 					goto l22
@@ -55652,10 +55652,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(42695)
+									v14 = i32(43005)
 									t102 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t102 + v6
-									t103 := m._memcmp(v12+i32(-6), i32(42695), i32(6))
+									t103 := m._memcmp(v12+i32(-6), i32(43005), i32(6))
 									mem = m.memory
 									if t103 == 0 {
 										goto l50
@@ -55671,10 +55671,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 											if t105 != i64(8318822943511900730) {
 												goto l49
 											}
-											v14 = i32(28055)
+											v14 = i32(28292)
 											goto l50
 										}
-										v14 = i32(36276)
+										v14 = i32(36513)
 										goto l50
 									}
 								}
@@ -55688,7 +55688,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l50:
 							store32(mem, uint64(uint32(v5))+16, uint32(v14))
-							t107 := m._rlk_error(v15, i32(-1), i32(35540), v5+i32(16))
+							t107 := m._rlk_error(v15, i32(-1), i32(35777), v5+i32(16))
 							mem = m.memory
 							v6 = t107
 							if v6 != 0 {
@@ -55782,7 +55782,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t130))
 			t131 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t131))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(71872))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(72192))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -55792,7 +55792,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		t132 := int32(load32(mem, uint64(uint32(v4))+56))
 		v11 = t132
 		store32(mem, uint32(v5), uint32(v6))
-		t133 := m._rlk_error(v11, i32(-1), i32(31894), v5)
+		t133 := m._rlk_error(v11, i32(-1), i32(32131), v5)
 		v6 = t133
 	}
 l23:
@@ -56776,7 +56776,7 @@ l4:
 		if uint32(v7) >= uint32(i32(3)) {
 			goto l8
 		}
-		t17 := int32(load32(mem, uint32(v7<<2+i32(71892))))
+		t17 := int32(load32(mem, uint32(v7<<2+i32(72212))))
 		v7 = t17
 		goto l9
 	}
@@ -56941,7 +56941,7 @@ l1:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v4))+56))
-				t9 := m._rlk_error(t8, i32(-1), i32(44444), i32(0))
+				t9 := m._rlk_error(t8, i32(-1), i32(44713), i32(0))
 				mem = m.memory
 				v6 = t9
 				goto l4
@@ -56955,7 +56955,7 @@ l1:
 				v3 = t10
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t11 := m._rlk_error(v3, i32(-1), i32(22009), v5+i32(16))
+				t11 := m._rlk_error(v3, i32(-1), i32(22246), v5+i32(16))
 				mem = m.memory
 				v6 = t11
 				goto l4
@@ -56968,7 +56968,7 @@ l1:
 			v3 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v3, i32(-1), i32(22142), v5+i32(32))
+			t13 := m._rlk_error(v3, i32(-1), i32(22379), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -56999,7 +56999,7 @@ l1:
 		t20 := int32(load32(mem, uint32(v1+i32(128))))
 		store32(mem, uint32(v3+i32(8)), uint32(t20))
 		t21 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), v1+i32(280), i32(71880), v3+i32(552), t21)
+		m._rlk_slots_init(v3+i32(16), v1+i32(280), i32(72200), v3+i32(552), t21)
 		mem = m.memory
 		store32(mem, uint64(uint32(v3))+128, uint32(i32(-1)))
 		t22 := int32(load32(mem, uint64(uint32(v4))+52))
@@ -57036,7 +57036,7 @@ l1:
 			l12:
 				{
 					store32(mem, uint32(v5), uint32(v2+i32(-1)))
-					t31 := m._snprintf(v8, i32(4), i32(22138), v5)
+					t31 := m._snprintf(v8, i32(4), i32(22375), v5)
 					mem = m.memory
 					store32(mem, uint64(uint32(v5))+60, uint32(t31+v7))
 					store32(mem, uint64(uint32(v5))+56, uint32(v1))
@@ -57564,7 +57564,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), v3, i32(21718), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9068), v3, i32(21955), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9064))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -57587,11 +57587,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(22098), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(22335), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(74480)))+272))
+		t13 := int32(load32(mem, uint64(uint32(i32(74800)))+272))
 		m._rlk_restart_guard_run_script(v0, i32(99), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -57662,7 +57662,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(74480)))+272))
+		t12 := int32(load32(mem, uint64(uint32(i32(74800)))+272))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -57699,7 +57699,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(22098), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(22335), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -57707,7 +57707,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(22098), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(22335), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -57719,7 +57719,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(21546), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(21783), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -57753,7 +57753,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(25753))
+				m._refused(v0, v1, i32(25990))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -57770,12 +57770,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(21988))
+					t8 := m._strcmp(t7, i32(22225))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._look(v0, i32(58619))
+					m._look(v0, i32(58929))
 					mem = m.memory
 					goto l0
 				}
@@ -57789,19 +57789,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(44954))
+					t13 := m._strcmp(t12, i32(45223))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(44860)
+					p15 := i32(45129)
 					if t14 != 0 {
-						p15 = i32(34326)
+						p15 = i32(34563)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(45126), v3)
+					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(45395), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9064))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -57820,7 +57820,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v4))+28))
-				t22 := m._strcmp(t21, i32(28888))
+				t22 := m._strcmp(t21, i32(29125))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -57874,7 +57874,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(30386), v3)
+		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(30623), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -57923,9 +57923,9 @@ func (m *Module) _look(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(58619)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(50754)))
-	t9 := int32(load32(mem, uint64(uint32(i32(74480)))+288))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(58929)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(51023)))
+	t9 := int32(load32(mem, uint64(uint32(i32(74800)))+288))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -57981,7 +57981,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(25890))
+				m._refused(v0, v1, i32(26127))
 				mem = m.memory
 				return
 			case 0:
@@ -58001,7 +58001,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(50754))
+		m._rlk_link_unexpected(v0, i32(51023))
 		mem = m.memory
 		return
 	l4:
@@ -58023,7 +58023,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(58619))
+			t9 := m._strcmp(v1, i32(58929))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -58048,7 +58048,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(21649), v2)
+	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(21886), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9064))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -58151,7 +58151,7 @@ l0:
 							v4 = t21
 							store32(mem, uint64(uint32(v1))+36, uint32(v2))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v3, i32(27353), v1+i32(32))
+							m._rlk_trace(v3, i32(27590), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+7965] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+8996, uint32(i32(0)))
@@ -58160,7 +58160,7 @@ l0:
 					l9:
 						store32(mem, uint64(uint32(v0))+8996, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v2))
-						m._rlk_node_error_set(v3, i32(7), i32(31625), v1+i32(16))
+						m._rlk_node_error_set(v3, i32(7), i32(31862), v1+i32(16))
 						mem = m.memory
 						t22 := int32(load32(mem, uint64(uint32(v0))+10904))
 						m._rlk_link_fail(v0, t22, v0+i32(10908))
@@ -58218,7 +58218,7 @@ l0:
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(7966), i32(64), i32(30411), v1)
+		_ = m._snprintf(v0+i32(7966), i32(64), i32(30648), v1)
 	}
 l3:
 	m._connect_to_next(v0)
@@ -58249,7 +58249,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(31894), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(32131), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -58276,7 +58276,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(27353), v2+i32(16))
+			m._rlk_trace(v1, i32(27590), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(7965))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(8996)), uint32(i32(0)))
@@ -58285,7 +58285,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(8996)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(10904), i32(7), i32(31625), v2)
+		m._rlk_node_error_set(v0+i32(10904), i32(7), i32(31862), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+10904))
 		m._rlk_link_fail(v0, t12, v0+i32(10908))
@@ -58343,7 +58343,7 @@ l0:
 	store64(mem, uint32(v1), uint64(t11))
 	{
 		{
-			t12 := m._rlk_dial(v1, i32(71904), v0+i32(7216), v0+i32(10904))
+			t12 := m._rlk_dial(v1, i32(72224), v0+i32(7216), v0+i32(10904))
 			mem = m.memory
 			v2 = t12
 			if v2 != 0 {
@@ -58658,9 +58658,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				v0 = t7
 				t8 := int32(load32(mem, uint64(uint32(v4))+4))
 				v4 = t8
-				store32(mem, uint64(uint32(v2))+20, uint32(i32(25711)))
+				store32(mem, uint64(uint32(v2))+20, uint32(i32(25948)))
 				store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-				m._rlk_trace(v0, i32(27353), v2+i32(16))
+				m._rlk_trace(v0, i32(27590), v2+i32(16))
 				mem = m.memory
 				mem[uint32(v3+i32(7965))] = byte(i32(1))
 				store32(mem, uint32(v3+i32(8996)), uint32(i32(0)))
@@ -58670,8 +58670,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 			}
 		l2:
 			store32(mem, uint32(v3+i32(8996)), uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(25711)))
-			m._rlk_node_error_set(v3+i32(10904), i32(7), i32(31625), v2)
+			store32(mem, uint32(v2), uint32(i32(25948)))
+			m._rlk_node_error_set(v3+i32(10904), i32(7), i32(31862), v2)
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v3))+10904))
 			m._rlk_link_fail(v3, t9, v3+i32(10908))
@@ -58689,7 +58689,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				if t10 == 0 {
 					goto l4
 				}
-				m._rlk_node_error_set(v3+i32(10904), i32(1), i32(39001), i32(0))
+				m._rlk_node_error_set(v3+i32(10904), i32(1), i32(39311), i32(0))
 				mem = m.memory
 				goto l5
 			}
@@ -58745,7 +58745,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(71916))
+	m._rlk_link_lost(v0, i32(72236))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -58853,7 +58853,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -58864,14 +58864,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(36119)
+			v4 = i32(36356)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -58908,14 +58908,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(72112)
+			v4 = i32(72432)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -58927,15 +58927,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(22229)
+			v4 = i32(22466)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(69308)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(69618)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(69308)))
+			store32(mem, uint32(v0), uint32(i32(69618)))
 		l16:
 			v7 = i32(0)
 			{
@@ -58981,7 +58981,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(43121)
+					v4 = i32(43390)
 					goto l9
 				}
 			l15:
@@ -59002,7 +59002,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(11957)
+				v4 = i32(12194)
 				goto l9
 			}
 		l17:
@@ -59016,7 +59016,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(72112)
+				p29 = i32(72432)
 			}
 			v4 = p29
 		}
@@ -59103,7 +59103,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(69308)
+		p1 := i32(69618)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -59276,8 +59276,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(69308)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(69308)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(69618)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(69618)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -59285,17 +59285,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+39459))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+39769))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39451))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39761))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+39443))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+39753))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+39435))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+39745))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+39427))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+39737))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+39419))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+39729))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -59309,11 +59309,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+68986])
+		t14 := int32(mem[uint64(uint32(i32(0)))+69296])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+68978))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+69288))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+68970))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+69280))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -59359,7 +59359,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(31600), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(31837), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -59461,7 +59461,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(43198)
+						v7 = i32(43467)
 						if v4 == 0 {
 							goto l2
 						}
@@ -59499,7 +59499,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(41294)
+					v7 = i32(41604)
 					if v4 == 0 {
 						goto l2
 					}
@@ -59525,7 +59525,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(31653), v2)
+		m._rlk_node_error_set(v1, t12, i32(31890), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -59600,7 +59600,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+36, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(51183))
+			t4 := m._rlk_wire_is_error(v1, i32(51452))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -59633,7 +59633,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(50771))
+				t7 := m._strcmp(t6, i32(51040))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -59641,7 +59641,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -59698,14 +59698,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+					store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -59746,7 +59746,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+						store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -59769,7 +59769,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -59845,7 +59845,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+							store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -59854,7 +59854,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -59868,7 +59868,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t44 := int32(load32(mem, uint64(uint32(v2))+36))
 		var p45 int32
-		if t44 != i32(72192) {
+		if t44 != i32(72512) {
 			p45 = 1
 		}
 		v1 = p45
@@ -59909,7 +59909,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+	store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -59962,7 +59962,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -59981,13 +59981,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72224)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72544)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+				store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -60004,7 +60004,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+	store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -60172,7 +60172,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+								store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -60210,7 +60210,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(50771))
+							t19 := m._strcmp(t18, i32(51040))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -60226,7 +60226,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+36, uint32(i32(72192)))
+						store32(mem, uint64(uint32(v2))+36, uint32(i32(72512)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -60254,7 +60254,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(68092))
+			t5 := m._rlk_reply_denies(t4, i32(68402))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -60295,7 +60295,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t5 := v0
 	t6 := v1
 	v3 = t4
-	p7 := i32(69308)
+	p7 := i32(69618)
 	if v3 != 0 {
 		p7 = t6 + v3<<6 + i32(7902)
 	}
@@ -60349,7 +60349,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	v8 = t3
 	_rlk_socket_prepare()
 	mem = m.memory
-	store32(mem, uint32(v5+i32(84280)), uint32(i32(0)))
+	store32(mem, uint32(v5+i32(84600)), uint32(i32(0)))
 	{
 		{
 			t4 := int32(load32(mem, uint32(v8)))
@@ -60367,7 +60367,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 		v5 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 	v7 = t7
 	v6 = i32(0)
 	memory_zero(mem, uint32(v2), uint32(i32(224)))
@@ -60389,7 +60389,7 @@ l1:
 			goto l5
 		}
 		v6 = i32(0)
-		m._rlk_node_error_set(v3, i32(1), i32(12032), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(12269), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -60417,7 +60417,7 @@ l1:
 			}
 		l8:
 			store32(mem, uint32(v4), uint32(v8))
-			m._rlk_node_error_set(v3, v0, i32(31894), v4)
+			m._rlk_node_error_set(v3, v0, i32(32131), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -60443,7 +60443,7 @@ l1:
 			goto l4
 		}
 	l9:
-		m._rlk_node_error_set(v3, i32(1), i32(12032), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(12269), i32(0))
 	}
 l3:
 	m._redisAsyncFree(v5)
@@ -60462,7 +60462,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+			t1 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 			v0 = t1
 			t2 := _rlk_errno_code(v0)
 			mem = m.memory
@@ -60483,7 +60483,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l2:
 			store32(mem, uint64(uint32(v5))+16, uint32(v1))
-			m._rlk_node_error_set(v4, v2, i32(31894), v5+i32(16))
+			m._rlk_node_error_set(v4, v2, i32(32131), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -60508,14 +60508,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v8), uint32(t9+i32(1)))
 				t10 := int32(load32(mem, uint64(uint32(v6))+40))
-				m._rlk_trace(t10, i32(45598), i32(0))
+				m._rlk_trace(t10, i32(45867), i32(0))
 				mem = m.memory
 				goto l7
 			case 1:
 				t11 := int32(load32(mem, uint64(uint32(v6))+40))
 				v8 = t11
 				store32(mem, uint32(v5), uint32(v5+i32(32)))
-				m._rlk_trace(v8, i32(44898), v5)
+				m._rlk_trace(v8, i32(45167), v5)
 				mem = m.memory
 				m._rlk_warn_of_tls_files(v6, v5+i32(32))
 				mem = m.memory
@@ -60539,8 +60539,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(54776)))
-	store32(mem, uint32(v2), uint32(i32(49272)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(55045)))
+	store32(mem, uint32(v2), uint32(i32(49541)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -60548,12 +60548,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(50801)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(51070)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(23698)
+		p5 := i32(23935)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -60564,7 +60564,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(51198)))
+	store32(mem, uint32(v2), uint32(i32(51467)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -60575,7 +60575,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(50801)))
+			store32(mem, uint32(v1), uint32(i32(51070)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -60606,7 +60606,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(72288)
+		v0 = i32(72608)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -60661,8 +60661,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v8, v0+i32(24))
 			mem = m.memory
-			v1 = i32(69308)
-			v6 = i32(22434)
+			v1 = i32(69618)
+			v6 = i32(22671)
 			goto l1
 		}
 	l0:
@@ -60673,16 +60673,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_node_error_of_tls(v5+i32(24), v2+i32(20))
 			mem = m.memory
-			p7 := i32(48804)
+			p7 := i32(49073)
 			if v3 != 0 {
-				p7 = i32(22434)
+				p7 = i32(22671)
 			}
 			v6 = p7
-			v1 = i32(69308)
+			v1 = i32(69618)
 			goto l1
 		}
 	l2:
-		p8 := i32(44973)
+		p8 := i32(45242)
 		if v7 != 0 {
 			p8 = v8
 		}
@@ -60731,13 +60731,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 						if t16 == 0 {
 							goto l7
 						}
-						v1 = i32(21304)
+						v1 = i32(21541)
 						if v8&i32(255) == 0 {
 							goto l8
 						}
 					}
 				l7:
-					v1 = i32(11831)
+					v1 = i32(12068)
 					t17 := int32(mem[uint32(v2+i32(24))])
 					if t17 == 0 {
 						goto l9
@@ -60755,25 +60755,25 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			if t19 != 0 {
 				goto l4
 			}
-			v1 = i32(58673)
+			v1 = i32(58983)
 			if v8&i32(255) == 0 {
 				goto l8
 			}
 		}
 	l4:
-		v1 = i32(69308)
+		v1 = i32(69618)
 	l8:
 		if v6 != i32(4) {
 			goto l10
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v6 = i32(21169)
+		v6 = i32(21406)
 		goto l1
 	l10:
 		t20 := int32(mem[uint32(v2+i32(24))])
-		p21 := i32(22434)
+		p21 := i32(22671)
 		if t20 != 0 {
-			p21 = i32(48804)
+			p21 = i32(49073)
 		}
 		v6 = p21
 	}
@@ -60782,7 +60782,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(30932), v5)
+	m._rlk_node_error_set(v4, t22, i32(31169), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -60794,11 +60794,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(22793), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(23030), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(38061), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(38298), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -60864,7 +60864,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(72404))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(72724))))
 			return t2
 		}
 	l0:
@@ -60879,7 +60879,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(72424))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(72744))))
 			return t5
 		}
 	l2:
@@ -61401,7 +61401,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(48759)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(49028)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -61491,13 +61491,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(50754)
+				p6 := i32(51023)
 				if v5 != 0 {
-					p6 = i32(53420)
+					p6 = i32(53689)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(74480) + v4<<4
+				v6 = i32(74800) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -61731,9 +61731,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(58619)
+					p54 := i32(58929)
 					if t53 == i32(2) {
-						p54 = i32(56583)
+						p54 = i32(56893)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -61760,25 +61760,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(51138)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(51407)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(47456)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(47725)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(51188)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(37464)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(51457)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(37701)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(48715)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(48984)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(49623)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(49892)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -61788,15 +61788,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(47178)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(47175)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(47447)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(47444)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(48733)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(49002)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -61888,7 +61888,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(37425), i32(46440), i32(490), i32(42641))
+			m.___assert_fail(i32(37662), i32(46709), i32(490), i32(42951))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -61906,13 +61906,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(50754)
+				p191 := i32(51023)
 				if v5 != 0 {
-					p191 = i32(53420)
+					p191 = i32(53689)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(74480) + v4<<4
+				v10 = i32(74800) + v4<<4
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -61924,7 +61924,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(54776)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(55045)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -61932,7 +61932,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(56583)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(56893)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -61941,7 +61941,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(37471)
+				v10 = i32(37708)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -61953,13 +61953,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(50754)
+			p79 := i32(51023)
 			if v5 != 0 {
-				p79 = i32(53420)
+				p79 = i32(53689)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(74480) + v4<<4
+			v6 = i32(74800) + v4<<4
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -61970,7 +61970,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(28055)
+			v6 = i32(28292)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -61980,7 +61980,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(41019)
+				v6 = i32(41329)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -61988,7 +61988,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(42695)
+					p87 = i32(43005)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -62398,13 +62398,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(58619)
+									p166 := i32(58929)
 									if v10 == i32(3) {
-										p166 = i32(54776)
+										p166 = i32(55045)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(56583)
+										p167 = i32(56893)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -62439,9 +62439,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(58619)
+							p156 := i32(58929)
 							if v13 == i32(2) {
-								p156 = i32(56583)
+								p156 = i32(56893)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -62575,19 +62575,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(48733)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(49002)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(37471)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(37708)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(47178)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(47447)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(56583)
+		v10 = i32(56893)
 		v13 = i32(2)
-		v6 = i32(47175)
+		v6 = i32(47444)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -62682,40 +62682,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(72384))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(72704))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72384))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72704))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72384))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72384))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72384))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72384))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72384))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72384))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(72384))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(72704))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72384))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72704))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72384))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72384))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72384))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72384))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72384))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72384))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72704))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -62822,21 +62822,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+72344))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+72664))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+72336))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+72656))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+72328))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+72648))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+72320))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+72640))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+72376))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+72696))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+72368))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+72688))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+72360))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+72680))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+72352))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+72672))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -62869,15 +62869,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(47175)))
-			v6 = i32(47178)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(47178)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(47444)))
+			v6 = i32(47447)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(47447)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(49236)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(49236)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(47175)))
+			v6 = i32(49505)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(49505)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(47444)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -62891,9 +62891,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(49236)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(49236)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(48770)))
+			v6 = i32(49505)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(49505)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(49039)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -62901,7 +62901,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(22226), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(22463), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -62910,7 +62910,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(48759)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(49028)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -63017,8 +63017,9 @@ l0:
 }
 func (m *Module) _rlk_group_explain(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7, v8, v9 int32
+	var v10 int64
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(624)
+	v3 = t0 - i32(640)
 	m.___stack_pointer = v3
 	v4 = v0 + i32(24)
 	mem := m.memory
@@ -63081,7 +63082,7 @@ l4:
 	}
 l1:
 	t8 := int32(load32(mem, uint32(v0)))
-	t9 := v3 + i32(128)
+	t9 := v3 + i32(144)
 	t10 := v4
 	t11 := v1
 	v6 = t8
@@ -63090,7 +63091,8 @@ l1:
 	t14 := int32(load32(mem, uint32(t13)))
 	t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
 	mem = m.memory
-	m._rlk_witnesses_tally(t9, t10, t11, t15)
+	v10 = t15
+	m._rlk_witnesses_tally(t9, t10, t11, v10)
 	mem = m.memory
 	{
 		{
@@ -63104,127 +63106,160 @@ l1:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint32(v3), uint32(v6))
 			t19 := v3
-			p18 := i32(27676)
+			p18 := i32(27913)
 			if v5 == i32(1) {
-				p18 = i32(28688)
+				p18 = i32(28925)
 			}
 			store32(mem, uint64(uint32(t19))+4, uint32(p18))
-			m._rlk_node_error_set(v2, i32(58), i32(46092), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(46361), v3)
 			mem = m.memory
 			goto l6
 		}
 	l5:
-		t20 := int32(load32(mem, uint64(uint32(v3))+132))
-		v8 = t20
 		{
-			if v5 == 0 {
+			t20 := int64(load64(mem, uint64(uint32(v3))+152))
+			if t20 == 0 {
 				goto l7
 			}
-			t21 := int32(load32(mem, uint64(uint32(v5))+312))
-			v7 = t21
+			t21 := int32(load32(mem, uint64(uint32(v3))+144))
+			t22 := m._rlk_master_has_moved_on(v4, t21, v1, v10)
+			mem = m.memory
+			if t22 == 0 {
+				goto l7
+			}
+			t23 := int32(load32(mem, uint32(v0+i32(3508))))
+			v5 = t23
+			t24 := int32(load32(mem, uint64(uint32(v0))+36))
+			v6 = t24
+			t25 := int32(load32(mem, uint64(uint32(v3))+148))
+			store32(mem, uint64(uint32(v3))+128, uint32(t25))
+			store32(mem, uint64(uint32(v3))+132, uint32(v6))
+			t27 := v3
+			p26 := i32(27913)
+			if v5 == i32(1) {
+				p26 = i32(28925)
+			}
+			store32(mem, uint64(uint32(t27))+136, uint32(p26))
+			m._rlk_node_error_set(v2, i32(57), i32(38516), v3+i32(128))
+			mem = m.memory
+			goto l6
+		}
+	l7:
+		{
+			if v5 == 0 {
+				goto l8
+			}
+			t28 := int32(load32(mem, uint64(uint32(v5))+312))
+			v6 = t28
 			{
 				{
-					t22 := int64(load64(mem, uint32(v0+i32(40))))
-					if !(t22 == 0) {
-						goto l8
+					t29 := int64(load64(mem, uint32(v0+i32(40))))
+					if !(t29 == 0) {
+						goto l9
 					}
-					v4 = i32(42086)
-					goto l9
+					v8 = i32(42396)
+					goto l10
 				}
-			l8:
-				v4 = i32(37809)
-				if uint32(v7) > uint32(i32(9)) {
-					goto l9
+			l9:
+				v8 = i32(38046)
+				if uint32(v6) > uint32(i32(9)) {
+					goto l10
 				}
-				if i32_shl(i32(1), v7)&i32(678) != 0 {
-					t31 := int32(load32(mem, uint32(v0+i32(3508))))
-					v7 = t31
-					store32(mem, uint64(uint32(v3))+112, uint32(v8))
-					t33 := v3
-					p32 := i32(27676)
-					if v7 == i32(1) {
-						p32 = i32(28688)
-					}
-					store32(mem, uint64(uint32(t33))+120, uint32(p32))
+				if i32_shl(i32(1), v6)&i32(678) != 0 {
+					t38 := int32(load32(mem, uint32(v0+i32(3508))))
+					v8 = t38
+					t39 := int32(load32(mem, uint64(uint32(v0))+36))
+					v6 = t39
+					t40 := int32(load32(mem, uint64(uint32(v3))+148))
+					store32(mem, uint64(uint32(v3))+112, uint32(t40))
 					store32(mem, uint64(uint32(v3))+116, uint32(v6))
 					store32(mem, uint64(uint32(v3))+124, uint32(int32(uint32(v6)>>1)+i32(1)))
-					m._rlk_node_error_set(v2, i32(57), i32(22176), v3+i32(112))
-					mem = m.memory
-					t34 := int32(load32(mem, uint32(v2)))
-					v6 = t34
-					memory_copy(mem, uint32(v3+i32(424)), uint32(v2), uint32(i32(196)))
-					t35 := int32(load32(mem, uint32(v5+i32(300))))
-					m._rlk_address_show(v3+i32(144), v5+i32(44), t35)
-					mem = m.memory
-					t36 := m._strlen(v3 + i32(144))
-					mem = m.memory
-					v8 = t36
-					store32(mem, uint32(v3+i32(96)), uint32(v5+i32(316)))
-					store32(mem, uint64(uint32(v3))+80, uint32(v3+i32(424)|i32(4)))
-					store32(mem, uint64(uint32(v3))+84, uint32(i32(48)))
-					t38 := v3
-					p37 := i32(69308)
-					if uint32(v8) > uint32(i32(48)) {
-						p37 = i32(60345)
+					t42 := v3
+					p41 := i32(27913)
+					if v8 == i32(1) {
+						p41 = i32(28925)
 					}
-					store32(mem, uint64(uint32(t38))+92, uint32(p37))
-					store32(mem, uint64(uint32(v3))+88, uint32(v3+i32(144)))
-					m._rlk_node_error_set(v2, v6, i32(31551), v3+i32(80))
+					store32(mem, uint64(uint32(t42))+120, uint32(p41))
+					m._rlk_node_error_set(v2, i32(57), i32(22413), v3+i32(112))
+					mem = m.memory
+					t43 := int32(load32(mem, uint32(v2)))
+					v6 = t43
+					memory_copy(mem, uint32(v3+i32(440)), uint32(v2), uint32(i32(196)))
+					t44 := int32(load32(mem, uint32(v5+i32(300))))
+					m._rlk_address_show(v3+i32(160), v5+i32(44), t44)
+					mem = m.memory
+					t45 := m._strlen(v3 + i32(160))
+					mem = m.memory
+					v8 = t45
+					store32(mem, uint32(v3+i32(96)), uint32(v5+i32(316)))
+					store32(mem, uint64(uint32(v3))+80, uint32(v3+i32(440)|i32(4)))
+					store32(mem, uint64(uint32(v3))+84, uint32(i32(48)))
+					t47 := v3
+					p46 := i32(69618)
+					if uint32(v8) > uint32(i32(48)) {
+						p46 = i32(60655)
+					}
+					store32(mem, uint64(uint32(t47))+92, uint32(p46))
+					store32(mem, uint64(uint32(v3))+88, uint32(v3+i32(160)))
+					m._rlk_node_error_set(v2, v6, i32(31788), v3+i32(80))
 					mem = m.memory
 					goto l6
 				}
-			l9:
-				t23 := int32(load32(mem, uint32(v0+i32(3508))))
-				v6 = t23
-				store32(mem, uint64(uint32(v3))+64, uint32(v4))
-				t25 := v3
-				p24 := i32(27676)
-				if v6 == i32(1) {
-					p24 = i32(28688)
+			l10:
+				t30 := int32(load32(mem, uint32(v0+i32(3508))))
+				v7 = t30
+				store32(mem, uint64(uint32(v3))+64, uint32(v8))
+				t32 := v3
+				p31 := i32(27913)
+				if v7 == i32(1) {
+					p31 = i32(28925)
 				}
-				store32(mem, uint64(uint32(t25))+68, uint32(p24))
-				m._rlk_node_error_set(v2, v7, i32(31239), v3+i32(64))
+				store32(mem, uint64(uint32(t32))+68, uint32(p31))
+				m._rlk_node_error_set(v2, v6, i32(31476), v3+i32(64))
 				mem = m.memory
-				t26 := int32(load32(mem, uint64(uint32(v5))+312))
-				v6 = t26
-				memory_copy(mem, uint32(v3+i32(424)), uint32(v2), uint32(i32(196)))
-				t27 := int32(load32(mem, uint32(v5+i32(300))))
-				m._rlk_address_show(v3+i32(144), v5+i32(44), t27)
+				t33 := int32(load32(mem, uint64(uint32(v5))+312))
+				v6 = t33
+				memory_copy(mem, uint32(v3+i32(440)), uint32(v2), uint32(i32(196)))
+				t34 := int32(load32(mem, uint32(v5+i32(300))))
+				m._rlk_address_show(v3+i32(160), v5+i32(44), t34)
 				mem = m.memory
-				t28 := m._strlen(v3 + i32(144))
+				t35 := m._strlen(v3 + i32(160))
 				mem = m.memory
-				v8 = t28
+				v8 = t35
 				store32(mem, uint32(v3+i32(48)), uint32(v5+i32(316)))
-				store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(424)|i32(4)))
+				store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(440)|i32(4)))
 				store32(mem, uint64(uint32(v3))+36, uint32(i32(48)))
-				t30 := v3
-				p29 := i32(69308)
+				t37 := v3
+				p36 := i32(69618)
 				if uint32(v8) > uint32(i32(48)) {
-					p29 = i32(60345)
+					p36 = i32(60655)
 				}
-				store32(mem, uint64(uint32(t30))+44, uint32(p29))
-				store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(144)))
-				m._rlk_node_error_set(v2, v6, i32(31551), v3+i32(32))
+				store32(mem, uint64(uint32(t37))+44, uint32(p36))
+				store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(160)))
+				m._rlk_node_error_set(v2, v6, i32(31788), v3+i32(32))
 				mem = m.memory
 				goto l6
 			}
 		}
-	l7:
-		t39 := int32(load32(mem, uint32(v0+i32(3508))))
-		v5 = t39
-		store32(mem, uint64(uint32(v3))+16, uint32(v8))
-		t41 := v3
-		p40 := i32(27676)
-		if v5 == i32(1) {
-			p40 = i32(28688)
+	l8:
+		t48 := int32(load32(mem, uint32(v0+i32(3508))))
+		v6 = t48
+		t49 := int32(load32(mem, uint64(uint32(v0))+36))
+		v5 = t49
+		t50 := int32(load32(mem, uint64(uint32(v3))+148))
+		store32(mem, uint64(uint32(v3))+16, uint32(t50))
+		store32(mem, uint64(uint32(v3))+20, uint32(v5))
+		store32(mem, uint64(uint32(v3))+28, uint32(int32(uint32(v5)>>1)+i32(1)))
+		t52 := v3
+		p51 := i32(27913)
+		if v6 == i32(1) {
+			p51 = i32(28925)
 		}
-		store32(mem, uint64(uint32(t41))+24, uint32(p40))
-		store32(mem, uint64(uint32(v3))+20, uint32(v6))
-		store32(mem, uint64(uint32(v3))+28, uint32(int32(uint32(v6)>>1)+i32(1)))
-		m._rlk_node_error_set(v2, i32(57), i32(22176), v3+i32(16))
+		store32(mem, uint64(uint32(t52))+24, uint32(p51))
+		m._rlk_node_error_set(v2, i32(57), i32(22413), v3+i32(16))
 	}
 l6:
-	m.___stack_pointer = v3 + i32(624)
+	m.___stack_pointer = v3 + i32(640)
 }
 func (m *Module) _rlk_group_warn(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -63302,28 +63337,28 @@ l1:
 		p13 = 1
 	}
 	v7 = p13
-	p14 := i32(48737)
+	p14 := i32(49006)
 	if v7 != 0 {
-		p14 = i32(48722)
+		p14 = i32(48991)
 	}
 	store32(mem, uint32(t12), uint32(p14))
 	store32(mem, uint64(uint32(v2))+8, uint32(v5))
 	store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(v5)>>1)+i32(1)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v1))
 	t16 := v2 + i32(16)
-	p15 := i32(35609)
+	p15 := i32(35846)
 	if v1 == i32(1) {
-		p15 = i32(28992)
+		p15 = i32(29229)
 	}
 	store32(mem, uint32(t16), uint32(p15))
 	store32(mem, uint32(v2), uint32(v6))
 	t18 := v2
-	p17 := i32(27676)
+	p17 := i32(27913)
 	if v7 != 0 {
-		p17 = i32(28688)
+		p17 = i32(28925)
 	}
 	store32(mem, uint64(uint32(t18))+12, uint32(p17))
-	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(43985), v2)
+	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(44254), v2)
 	m.___stack_pointer = v2 + i32(32)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -63537,7 +63572,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(72444), t41, p42)
+				m._rlk_group_init(t39, t40, i32(72764), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+1836, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+316))
@@ -63818,7 +63853,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(31894), i32(2))
+				t1 := m._strncmp(v0, i32(32131), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -63879,12 +63914,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(26260)
+		v2 = i32(26497)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(67731)
+		v2 = i32(68041)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -63893,7 +63928,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(31894), i32(2))
+			t4 := m._strncmp(v1, i32(32131), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -63932,7 +63967,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(67731)
+		p11 := i32(68041)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -63947,7 +63982,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(69308)
+	v7 = i32(69618)
 	mem := m.memory
 	{
 		{
@@ -63969,7 +64004,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(31894), i32(2))
+				t3 := m._strncmp(v9, i32(32131), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -64014,7 +64049,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(72468))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(72788))))
 		v7 = t10
 		v8 = v7
 	}
@@ -64043,7 +64078,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(30882), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(31119), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -64236,7 +64271,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(26666)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(26903)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -64249,7 +64284,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(38012)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(38249)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -64897,7 +64932,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(69300), i32(5))
+									t12 := m._memcmp(v8, i32(69610), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -64905,10 +64940,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+50773])
+									t13 := int32(mem[uint64(uint32(i32(0)))+51042])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+50771))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+51040))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -65050,7 +65085,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(72480), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(72800), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -65133,7 +65168,7 @@ l0:
 			l18:
 				p65 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p65 = i32(38012)
+					p65 = i32(38249)
 				}
 				v6 = p65
 				goto l17
@@ -65212,7 +65247,7 @@ l0:
 							goto l17
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(22760)
+						v6 = i32(22997)
 						goto l22
 					}
 				l20:
@@ -65226,11 +65261,11 @@ l0:
 						if v6 == i32(6) {
 							goto l23
 						}
-						p76 := i32(23108)
+						p76 := i32(23345)
 						if v6 == i32(12) {
-							p76 = i32(22760)
+							p76 = i32(22997)
 						}
-						p77 := i32(22760)
+						p77 := i32(22997)
 						if v5 != 0 {
 							p77 = p76
 						}
@@ -65244,7 +65279,7 @@ l0:
 			l22:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(31894), v3)
+				_ = m._snprintf(v6, i32(128), i32(32131), v3)
 				mem = m.memory
 				t80 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t80)
@@ -65253,7 +65288,7 @@ l0:
 			}
 		}
 	l16:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(12032)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(12269)))
 	l14:
 		t94 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t94
@@ -65578,7 +65613,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -65845,7 +65880,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(31894), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(32131), v1)
 				mem = m.memory
 			}
 		l7:
@@ -66325,7 +66360,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(84280))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(84600))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -66458,7 +66493,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(31894), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(32131), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -66701,7 +66736,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(64)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(49623)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(49892)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -66722,7 +66757,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(51188)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(51457)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -66749,11 +66784,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(74480)))+256))
+	t1 := int32(load32(mem, uint64(uint32(i32(74800)))+256))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(50754)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(51023)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -66789,7 +66824,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(46173), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(46442), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -66875,12 +66910,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(38150))
+		t7 := m._strcmp(v1, i32(38387))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(39456))
+		t8 := m._strcmp(v1, i32(39766))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -66968,7 +67003,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(10904), v1, i32(31894), v3)
+	m._rlk_node_error_set(v0+i32(10904), v1, i32(32131), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67054,11 +67089,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(10908) == i32(38102) {
+		if v0+i32(10908) == i32(38339) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(38102)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31894), v3)
+		store32(mem, uint32(v3), uint32(i32(38339)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(32131), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67103,11 +67138,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(10908) == i32(38102) {
+		if v0+i32(10908) == i32(38339) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(38102)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31894), v5)
+		store32(mem, uint32(v5), uint32(i32(38339)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(32131), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67158,7 +67193,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(31894), v2)
+		m._rlk_node_error_set(v1, t1, i32(32131), v2)
 		mem = m.memory
 	}
 l0:
@@ -67175,7 +67210,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(10904), i32(10), i32(31256), v2)
+	m._rlk_node_error_set(v0+i32(10904), i32(10), i32(31493), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -67229,7 +67264,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(68259))
+					t7 := m._rlk_reply_denies(t6, i32(68569))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
@@ -67239,7 +67274,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(48696))
+				t9 := m._rlk_wire_is_error(t8, i32(48965))
 				mem = m.memory
 				if t9 == 0 {
 					goto l2
@@ -67298,11 +67333,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l8:
-					if v4+i32(10908) == i32(38102) {
+					if v4+i32(10908) == i32(38339) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(38102)))
-					m._rlk_node_error_set(v4+i32(10904), i32(1), i32(31894), v3)
+					store32(mem, uint32(v3), uint32(i32(38339)))
+					m._rlk_node_error_set(v4+i32(10904), i32(1), i32(32131), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v4))+9048] = byte(i32(1))
@@ -67469,7 +67504,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(31894), v3+i32(32))
+					m._rlk_node_error_set(t67, p66, i32(32131), v3+i32(32))
 					mem = m.memory
 				}
 			l20:
@@ -67588,7 +67623,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t97+i32(96), v4+i32(9008))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t98, i32(72512))
+			m._rlk_node_down(t98, i32(72832))
 			mem = m.memory
 			goto l0
 		}
@@ -67600,22 +67635,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(47166))
+			t101 := m._rlk_wire_is_error(v2, i32(47435))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(51143))
+			t102 := m._rlk_wire_is_error(v2, i32(51412))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(49371))
+			t103 := m._rlk_wire_is_error(v2, i32(49640))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(53161))
+			t104 := m._rlk_wire_is_error(v2, i32(53430))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
@@ -67624,7 +67659,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v1 = t105
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
 			v6 = t106
-			t107 := m._rlk_wire_is_error(v2, i32(53048))
+			t107 := m._rlk_wire_is_error(v2, i32(53317))
 			mem = m.memory
 			v0 = t107
 			{
@@ -67635,7 +67670,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v0 != 0 {
 						goto l29
 					}
-					t108 := m._rlk_wire_is_error(v2, i32(49359))
+					t108 := m._rlk_wire_is_error(v2, i32(49628))
 					mem = m.memory
 					if t108 == 0 {
 						goto l30
@@ -67696,7 +67731,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t124 != 0 {
 				goto l0
 			}
-			t125 := m._rlk_reply_denies(v2, i32(68092))
+			t125 := m._rlk_reply_denies(v2, i32(68402))
 			mem = m.memory
 			if t125 == 0 {
 				goto l0
@@ -67725,7 +67760,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			t128 := int32(load32(mem, uint32(v2)))
 			v0 = t128
 			store32(mem, uint64(uint32(v3))+16, uint32(v2+i32(4)))
-			m._rlk_node_error_set(v1, v0, i32(31894), v3+i32(16))
+			m._rlk_node_error_set(v1, v0, i32(32131), v3+i32(16))
 			mem = m.memory
 		}
 	l35:
@@ -67963,11 +67998,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(10908) == i32(38102) {
+		if v0+i32(10908) == i32(38339) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(38102)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31894), v2)
+		store32(mem, uint32(v2), uint32(i32(38339)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(32131), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -68086,7 +68121,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			store64(mem, uint32(v2+i32(8)+i32(8)), uint64(t6))
 			t7 := int64(load64(mem, uint64(uint32(v2))+56))
 			store64(mem, uint64(uint32(v2))+8, uint64(t7))
-			t8 := m._rlk_dial(v2+i32(8), i32(72708), v0+i32(8), v2+i32(104))
+			t8 := m._rlk_dial(v2+i32(8), i32(73028), v0+i32(8), v2+i32(104))
 			mem = m.memory
 			t9 := v0
 			v5 = t8
@@ -68223,7 +68258,7 @@ func (m *Module) fn698(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(135), i32(0), i32(72720), i32(14))
+		t1 := m._rlk_io_command(v0, i32(135), i32(0), i32(73040), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -68263,13 +68298,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(50774))
+				t3 := m._rlk_wire_is_error(t2, i32(51043))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(49597))
+				t5 := m._rlk_wire_is_error(t4, i32(49866))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -68334,7 +68369,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(23698))
+			t7 := m._strcmp(v4, i32(23935))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -68374,7 +68409,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(49272))
+				m._rlk_link_unexpected(v0, i32(49541))
 				goto l0
 			case 0, 4:
 				{
@@ -68433,38 +68468,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(22226), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(22463), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(48763)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(49032)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(139), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(34168)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(49354)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(34405)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(49623)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(12053)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(49354)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(12290)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(49623)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(36235)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(49354)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(36472)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(49623)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(42683)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(49354)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(42993)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(49623)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(27233)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(49354)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(27470)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(49623)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(41459)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(60398)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(48759)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(51159)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(41769)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(60708)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(49028)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(51428)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -68487,7 +68522,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(50801))
+			m._rlk_link_unexpected(v0, i32(51070))
 			return
 		}
 	l1:
@@ -68518,7 +68553,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(48763))
+			m._rlk_link_unexpected(v0, i32(49032))
 			return
 		}
 	l1:
@@ -68527,7 +68562,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(43812))
+			t3 := m._rlk_reply_says(t2, i32(44081))
 			if t3 == 0 {
 				goto l3
 			}
@@ -68558,7 +68593,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(49354))
+				m._rlk_link_unexpected(v0, i32(49623))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -68594,7 +68629,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(48752))
+				m._rlk_link_unexpected(v0, i32(49021))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -68653,40 +68688,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(28741)
+					p6 := i32(28978)
 					if v2 == i32(1) {
-						p6 = i32(27244)
+						p6 = i32(27481)
 					}
 					v2 = p6
-					v3 = i32(47451)
+					v3 = i32(47720)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(47451)
-				v2 = i32(28741)
+				v3 = i32(47720)
+				v2 = i32(28978)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(47451)
+				p8 := i32(47720)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(28741)
+				p9 := i32(28978)
 				if v2 == i32(1) {
-					p9 = i32(27244)
+					p9 = i32(27481)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(51206), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(51475), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -68701,7 +68736,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(27275))
+			m._rlk_link_fail(v0, i32(1), i32(27512))
 			mem = m.memory
 			goto l0
 		}
@@ -68746,7 +68781,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(27419))
+			m._rlk_link_fail(v0, i32(7), i32(27656))
 			mem = m.memory
 			goto l0
 		}
@@ -68775,7 +68810,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t27
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(33655), v1+i32(48))
+				m._rlk_node_error_set(v2, v4, i32(33892), v1+i32(48))
 				mem = m.memory
 				goto l10
 			}
@@ -68789,7 +68824,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t29
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(33726), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(33963), v1+i32(32))
 				mem = m.memory
 				goto l10
 			}
@@ -68806,7 +68841,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t32
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(31851), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(32088), v1+i32(16))
 			mem = m.memory
 		}
 	l10:
@@ -68845,9 +68880,9 @@ func (m *Module) _go_on(v0 int32) {
 				p42 = i32(0)
 			}
 			store32(mem, uint32(t43), uint32(p42))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(30873), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(31110), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(49623)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(49892)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(142), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -68899,7 +68934,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(9768), i32(192), i32(30411), v3)
+				_ = m._snprintf(v0+i32(9768), i32(192), i32(30648), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(9768), v1)
@@ -68967,7 +69002,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(30882), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(31119), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
@@ -68975,12 +69010,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(69308)
+		v7 = i32(69618)
 		t11 := int32(load32(mem, uint64(uint32(v3))+352))
 		t13 := v1
 		p12 := v3 + i32(400)
 		if t11 == i32(3) {
-			p12 = i32(69308)
+			p12 = i32(69618)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(360))))
@@ -68992,9 +69027,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t16 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p17 := i32(26697)
+			p17 := i32(26934)
 			if t16 != 0 {
-				p17 = i32(69308)
+				p17 = i32(69618)
 			}
 			v7 = p17
 		}
@@ -69013,12 +69048,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(360))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(59357))
+	t2 := m._strcspn(v4, i32(59667))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(30411), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(30648), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(400)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -69056,7 +69091,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(68820), v3)
+	t9 := m._sprintf(v4, i32(69130), v3)
 	mem = m.memory
 	v1 = v0 + i32(352) + t9 + i32(48)
 	{
@@ -69068,11 +69103,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(69308)
+		v4 = i32(69618)
 		goto l4
 	}
 l3:
-	v4 = i32(58619)
+	v4 = i32(58929)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -69169,7 +69204,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(30936), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(31173), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -69335,7 +69370,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(30882), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(31119), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -69354,7 +69389,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(69099))
+				t36 := m._strcspn(v2, i32(69409))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -69718,9 +69753,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(37816)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(38053)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(30407), v1+i32(16))
+				m._rlk_trace(v0, i32(30644), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -69792,9 +69827,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(39181)))
+					store32(mem, uint32(v1), uint32(i32(39491)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5700)))
-					m._rlk_trace(v0, i32(30407), v1)
+					m._rlk_trace(v0, i32(30644), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7752))
 					v5 = t57
@@ -70522,7 +70557,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l38:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(31894), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(32131), v3)
 							mem = m.memory
 						}
 					l32:
@@ -70668,7 +70703,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(74480)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(74800)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -70684,9 +70719,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(56583)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(56893)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(50754)))
+			store32(mem, uint32(v1), uint32(i32(51023)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11232))))
@@ -70962,7 +70997,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(69304))
+		t3 := m._strcspn(v3, i32(69614))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -71129,7 +71164,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(21893), v3)
+		t4 := m._sprintf(v1, i32(22130), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -71145,7 +71180,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(68820), v3+i32(16))
+	t1 := m._sprintf(v0, i32(69130), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -71186,7 +71221,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(21893), v3)
+		t5 := m._sprintf(v4, i32(22130), v3)
 		v0 = t5
 	}
 l1:
@@ -71207,17 +71242,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(60296), i32(4))
+				t1 := m._strncmp(v1, i32(60606), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(53897), i32(10))
+				t2 := m._strncmp(v1, i32(54166), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(53919), i32(6))
+				t3 := m._strncmp(v1, i32(54188), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -71229,7 +71264,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(30970), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(31207), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -71241,14 +71276,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(30979), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(31216), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(68424))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(68734))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -71284,7 +71319,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(21893), v3)
+		t11 := m._sprintf(v0, i32(22130), v3)
 		v2 = t11
 	}
 l4:
@@ -71297,7 +71332,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(58634), v4)
+	t1 := m._sprintf(v0, i32(58944), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -71479,7 +71514,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(11796), t12, i32(3))
+					t13 := m._memchr(i32(12033), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -71496,7 +71531,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(11796), t14, i32(3))
+						t15 := m._memchr(i32(12033), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -71622,19 +71657,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(53573), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(53842), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(53833), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(54102), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(53632), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(53901), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(53604), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(53873), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -71648,9 +71683,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+23493))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+23730))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+23486))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+23723))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -71659,7 +71694,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(60757), v2)
+	_ = m._snprintf(v0, i32(256), i32(61067), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -72277,7 +72312,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(58636), i32(7))
+				t21 := m._memcmp(t20, i32(58946), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -72326,7 +72361,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(58636), i32(7))
+				t27 := m._memcmp(t26, i32(58946), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -72432,7 +72467,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(29508), v4)
+			_ = m._snprintf(v3, i32(1536), i32(29745), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -72443,21 +72478,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(29746), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(29983), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(29388), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(29625), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(29623), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(29860), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -72520,7 +72555,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(26127), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(26364), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -72531,9 +72566,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(31923)
+		p30 := i32(32160)
 		if v6 != 0 {
-			p30 = i32(28600)
+			p30 = i32(28837)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -72542,7 +72577,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(31163), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(31400), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -72551,9 +72586,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(31923)
+		p38 := i32(32160)
 		if v6 != 0 {
-			p38 = i32(28600)
+			p38 = i32(28837)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -72562,12 +72597,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(31163), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(31400), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(49768), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(50037), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -72598,7 +72633,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(58636), i32(7))
+						t47 := m._memcmp(t46, i32(58946), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -72648,7 +72683,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(58636), i32(7))
+							t55 := m._memcmp(t54, i32(58946), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -72682,20 +72717,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(42471)
-			v6 = i32(34399)
+			v5 = i32(42781)
+			v6 = i32(34636)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(41015)
-		v6 = i32(28042)
+		v5 = i32(41325)
+		v6 = i32(28279)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(49900), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(50169), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -72738,7 +72773,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(22616)
+			v2 = i32(22853)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -72785,7 +72820,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(26536)
+				v2 = i32(26773)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -72798,11 +72833,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(22747)
+			v2 = i32(22984)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(39461), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(39771), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -72815,7 +72850,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(22629)
+				v2 = i32(22866)
 				goto l36
 			}
 		l35:
@@ -72846,16 +72881,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(22629)
+			p80 := i32(22866)
 			if v1&i32(1) != 0 {
-				p80 = i32(26526)
+				p80 = i32(26763)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(42309), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(42619), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -72926,28 +72961,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(69308)
+				v1 = i32(69618)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(68863)
+			v1 = i32(69173)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(69308)
+			p10 := i32(69618)
 			if v8 != 0 {
-				p10 = i32(68882)
+				p10 = i32(69192)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(69308)
+			p12 := i32(69618)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(30891), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(31128), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -73035,16 +73070,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(69099))
+			t2 := m._strcspn(v0, i32(69409))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(47108))
+			t3 := m._strspn(v0, i32(47377))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(68924), i32(4))
+			t4 := m._strncmp(v0, i32(69234), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -73131,97 +73166,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(48775))
+		t0 := m._rlk_wire_is_error(v0, i32(49044))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(50774))
+		t1 := m._rlk_wire_is_error(v0, i32(51043))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(49597))
+		t2 := m._rlk_wire_is_error(v0, i32(49866))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(50735))
+		t3 := m._rlk_wire_is_error(v0, i32(51004))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(47166))
+		t4 := m._rlk_wire_is_error(v0, i32(47435))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(49371))
+		t5 := m._rlk_wire_is_error(v0, i32(49640))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(51143))
+		t6 := m._rlk_wire_is_error(v0, i32(51412))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(51171))
+		t7 := m._rlk_wire_is_error(v0, i32(51440))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(49604))
+		t8 := m._rlk_wire_is_error(v0, i32(49873))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(48998))
+		t9 := m._rlk_wire_is_error(v0, i32(49267))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(48705))
+		t10 := m._rlk_wire_is_error(v0, i32(48974))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(53048))
+		t11 := m._rlk_wire_is_error(v0, i32(53317))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(50759))
+		t12 := m._rlk_wire_is_error(v0, i32(51028))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(49382))
+		t13 := m._rlk_wire_is_error(v0, i32(49651))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(49359))
+		t14 := m._rlk_wire_is_error(v0, i32(49628))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(51183))
+		t15 := m._rlk_wire_is_error(v0, i32(51452))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -73229,7 +73264,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(72864))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(73184))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -73271,7 +73306,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(72868))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(73188))))
 			return t20
 		}
 	l1:
@@ -73282,12 +73317,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(72740))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(73060))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(68832))
+	t0 := m._strstr(v0, i32(69142))
 	v1 = t0
 	mem := m.memory
 	{
@@ -73298,7 +73333,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(26402))
+			t2 := m._strstr(v0, i32(26639))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -73347,7 +73382,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(68418))
+			t6 := m._strstr(v0, i32(68728))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -73393,11 +73428,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(36974))
+		t10 := m._strstr(v0, i32(37211))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(21469))
+		t11 := m._strstr(v0, i32(21706))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -73411,7 +73446,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(49597))
+		t0 := m._rlk_wire_is_error(v0, i32(49866))
 		if t0 == 0 {
 			goto l0
 		}
@@ -73419,7 +73454,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(68832))
+		t2 := m._strstr(v0, i32(69142))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -73472,9 +73507,9 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 	l2:
 		t7 := v3
 		t8 := v2
-		p6 := i32(69308)
+		p6 := i32(69618)
 		if v1 != 0 {
-			p6 = i32(36638)
+			p6 = i32(36875)
 		}
 		m._rlk_encode_get(t7, t8, p6)
 		mem = m.memory
@@ -73652,7 +73687,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(10713))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(51193)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(51462)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -73701,7 +73736,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			v6 = t27
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(28757))
+		m._rlk_encode_get(v1, v6, i32(28994))
 		mem = m.memory
 		{
 			t28 := int32(load32(mem, uint32(v0)))
@@ -73843,7 +73878,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(10713))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(51193)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(51462)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -73927,13 +73962,13 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 	store64(mem, uint64(uint32(v3))+176, uint64(v2))
 	mem[uint64(uint32(v3))+184] = byte(v6)
 	t16 := v3
-	p15 := i32(69308)
+	p15 := i32(69618)
 	if v5 != 0 {
 		p15 = v0 + v5<<6 + i32(7902)
 	}
 	store32(mem, uint64(uint32(t16))+168, uint32(p15))
 	v5 = v0 + i32(10488)
-	_ = m._snprintf(v5, i32(160), i32(30985), v3)
+	_ = m._snprintf(v5, i32(160), i32(31222), v3)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(9264)), uint64(v1))
 	t18 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -73992,7 +74027,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(10288)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(10355)))
-	_ = m._snprintf(v0+i32(10488), i32(160), i32(30985), v2)
+	_ = m._snprintf(v0+i32(10488), i32(160), i32(31222), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+10464, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -74198,7 +74233,7 @@ func (m *Module) fn753(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(51193))
+		m._rlk_link_unexpected(v0, i32(51462))
 		mem = m.memory
 		goto l0
 	l3:
@@ -74242,7 +74277,7 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(9392)
-					_ = m._snprintf(v4, i32(160), i32(31894), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(32131), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -74250,7 +74285,7 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(38461))
+					m._rlk_link_fail(v0, i32(1), i32(38771))
 					mem = m.memory
 					goto l0
 				}
@@ -74285,22 +74320,22 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10355)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(46081), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(46350), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9384])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(47178)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(47447)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(48733)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(49002)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(149), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(49236)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(49505)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(48733)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(49002)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9392)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(149), i32(5), v3+i32(76), i32(0))
@@ -74337,13 +74372,13 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(48733))
+				m._rlk_link_unexpected(v0, i32(49002))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t23 := int32(load32(mem, uint64(uint32(v1))+28))
-					t24 := m._rlk_reply_says(t23, i32(31940))
+					t24 := m._rlk_reply_says(t23, i32(32177))
 					mem = m.memory
 					if t24 != 0 {
 						goto l11
@@ -74577,21 +74612,21 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9272)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9388, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(51193)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(51462)))
 				m._rlk_link_ask(v0, i32(150), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(48759)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(53547)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(49236)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(53547)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(49028)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(53816)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(49505)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(53816)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(48733)))
+				store32(mem, uint32(v3), uint32(i32(49002)))
 				m._rlk_link_ask(v0, i32(151), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(42065))
+		m._rlk_link_unexpected(v0, i32(42375))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -74619,7 +74654,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(69308)
+	v4 = i32(69618)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -74629,7 +74664,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(69308)
+		p5 := i32(69618)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -74641,7 +74676,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(0xd333))
+			t6 := m._strspn(v4, i32(54336))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -74720,7 +74755,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(23003))
+	m._rlk_link_unexpected(v0, i32(23240))
 	mem = m.memory
 	goto l2
 l1:
@@ -74739,7 +74774,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+48, uint32(t15))
-		_ = m._snprintf(v0+i32(10648), i32(64), i32(31894), v2+i32(48))
+		_ = m._snprintf(v0+i32(10648), i32(64), i32(32131), v2+i32(48))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -74798,30 +74833,30 @@ l3:
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(176), i32(1078), i32(36636), v2+i32(32))
+			_ = m._snprintf(v2+i32(176), i32(1078), i32(36873), v2+i32(32))
 			mem = m.memory
 			t32 := int64(load64(mem, uint64(uint32(v0))+9264))
 			store64(mem, uint64(uint32(v2))+16, uint64(t32))
-			_ = m._snprintf(v2+i32(144), i32(24), i32(22098), v2+i32(16))
+			_ = m._snprintf(v2+i32(144), i32(24), i32(22335), v2+i32(16))
 			mem = m.memory
 			t34 := v2
 			v1 = v1 + v4*i32(312)
 			t35 := int64(load64(mem, uint32(v1+i32(1144))))
 			store64(mem, uint32(t34), uint64(t35))
-			_ = m._snprintf(v2+i32(112), i32(24), i32(22098), v2)
+			_ = m._snprintf(v2+i32(112), i32(24), i32(22335), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+104, uint32(v1+i32(840)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(10355)))
-			t37 := int32(load32(mem, uint64(uint32(i32(74480)))+304))
+			t37 := int32(load32(mem, uint64(uint32(i32(74800)))+304))
 			store32(mem, uint64(uint32(v2))+80, uint32(t37))
-			store32(mem, uint64(uint32(v2))+76, uint32(i32(50754)))
+			store32(mem, uint64(uint32(v2))+76, uint32(i32(51023)))
 			t38 := int32(mem[uint32(v0+i32(9552))])
 			v1 = t38
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(56583)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(56893)))
 			t40 := v2
-			p39 := i32(58619)
+			p39 := i32(58929)
 			if v1 != 0 {
-				p39 = i32(56583)
+				p39 = i32(56893)
 			}
 			store32(mem, uint64(uint32(t40))+108, uint32(p39))
 			store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(112)))
@@ -74906,7 +74941,7 @@ func (m *Module) fn759(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(22987))
+		m._rlk_link_unexpected(v0, i32(23224))
 		mem = m.memory
 		goto l0
 	l4:
@@ -74956,17 +74991,17 @@ func (m *Module) _check_and_finish(v0 int32, v1, v2 int64) {
 		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(10288)))
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
 		store32(mem, uint32(v3), uint32(v0+i32(10355)))
-		_ = m._snprintf(v3+i32(64), i32(160), i32(30985), v3)
+		_ = m._snprintf(v3+i32(64), i32(160), i32(31222), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(58619)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(56583)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(53547)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(58929)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(56893)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(53816)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(54776)))
-		t7 := int32(load32(mem, uint64(uint32(i32(74480)))+16))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(55045)))
+		t7 := int32(load32(mem, uint64(uint32(i32(74800)))+16))
 		store32(mem, uint64(uint32(v3))+32, uint32(t7))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(50754)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(51023)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m._rlk_link_ask(v0, i32(153), i32(9), v3+i32(28), i32(0))
 		goto l3
@@ -74988,7 +75023,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(23024))
+			m._rlk_link_unexpected(v0, i32(23261))
 			return
 		case 3:
 			{
@@ -75007,11 +75042,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(53161))
+				t6 := m._rlk_wire_is_error(t5, i32(53430))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(33598), i32(0))
+				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(33835), i32(0))
 				goto l1
 			}
 		l5:
@@ -75019,7 +75054,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(9068), i32(26558), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(9068), i32(26795), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -75037,9 +75072,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(56583)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(56893)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(50754)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(51023)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11232))
@@ -75060,17 +75095,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(58619)
+	p5 := i32(58929)
 	if t4 != 0 {
-		p5 = i32(56583)
+		p5 = i32(56893)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(58619)
+	p8 := i32(58929)
 	if t7 != 0 {
-		p8 = i32(56583)
+		p8 = i32(56893)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -75131,7 +75166,7 @@ l5:
 			p23 = i64(0)
 		}
 		store64(mem, uint64(uint32(t22))+24, uint64(p23))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(22051), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(22288), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -75141,7 +75176,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(10288)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(30364), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(30601), v5)
 	}
 l7:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -75152,7 +75187,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(74480)))+64))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(74800)))+64))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(154), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -75198,7 +75233,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(4))
 			mem = m.memory
-			v5 = i32(26594)
+			v5 = i32(26831)
 			{
 				t9 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t9 != 0 {
@@ -75211,7 +75246,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t11 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9068), i32(26547), i32(0), v1, i32(4))
+					m._rlk_server_error_about(v0, v0+i32(9068), i32(26784), i32(0), v1, i32(4))
 					mem = m.memory
 					t12 := int32(mem[uint32(v4+i32(59))])
 					if t12 != 0 {
@@ -75236,21 +75271,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9388)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(51193)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(51462)))
 					m._rlk_link_ask(v0, i32(150), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(48759)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(53547)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(49236)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(53547)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(49028)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(53816)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(49505)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(53816)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(48733)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(49002)))
 					m._rlk_link_ask(v0, i32(151), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(42277)
+				v5 = i32(42587)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -75263,7 +75298,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(43207)
+				v5 = i32(43476)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9068), v5, i32(0), v1, i32(4))
@@ -75285,7 +75320,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(74800)
+		p0 := i32(75120)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -75296,7 +75331,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(74864), i32(26))
+		t3 := m._memmem(t2, v2, i32(75184), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -75307,7 +75342,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(74832)
+		p5 := i32(75152)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -75513,9 +75548,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+60415))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+60725))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+60407))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+60717))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -75523,7 +75558,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(74891))
+			t4 := m._strstr(v1, i32(75211))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -75632,14 +75667,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(38209))
+			t21 := m._strcmp(v0, i32(38446))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+25886))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+26123))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+25878))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+26115))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -75649,7 +75684,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(74901))
+				t24 := m._strstr(v1, i32(75221))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -75665,7 +75700,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(74480) + v2<<4
+		v4 = i32(74800) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -75677,7 +75712,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(31894), v3)
+		_ = m._snprintf(v0, i32(128), i32(32131), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -75711,7 +75746,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(69099))
+					t5 := m._strcspn(v4, i32(69409))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -75746,12 +75781,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(69308)
+		p13 := i32(69618)
 		if v3 != 0 {
-			p13 = i32(69099)
+			p13 = i32(69409)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(30936), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(31173), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -75764,7 +75799,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(43812))
+		t1 := m._rlk_reply_says(v0, i32(44081))
 		v1 = t1
 	}
 l0:
@@ -75774,15 +75809,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(43808), i32(19))
+		t0 := m._strncmp(v0, i32(44077), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(41134), i32(35))
+		t1 := m._strncmp(v0, i32(41444), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(68092))
+		t2 := m._rlk_reply_denies(v0, i32(68402))
 		v1 = t2
 	}
 l0:
@@ -75844,7 +75879,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(68941), i32(6))
+		t1 := m._strncmp(v2, i32(69251), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -75855,7 +75890,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(0xd333))
+		t3 := m._strspn(v2, i32(54336))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -75869,7 +75904,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(53926))
+		t6 := m._strspn(v2, i32(54195))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -75879,7 +75914,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(0xd333))
+		t9 := m._strspn(v5+i32(1), i32(54336))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -75914,18 +75949,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(69308)
+		p15 := i32(69618)
 		if v0 != 0 {
-			p15 = i32(47067)
+			p15 = i32(47336)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(69308)
+		p17 := i32(69618)
 		if v0 != 0 {
-			p17 = i32(47080)
+			p17 = i32(47349)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(30880), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(31117), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -75993,7 +76028,7 @@ func (m *Module) fn775(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(69308)
+	p2 := i32(69618)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -76006,7 +76041,7 @@ func (m *Module) fn775(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(69308)
+	p7 := i32(69618)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -76037,7 +76072,7 @@ func (m *Module) fn775(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(74832), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(75152), i32(0))
 	}
 l0:
 	{
@@ -76046,7 +76081,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(68987), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69297), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -76063,29 +76098,29 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(53048))
+			t20 := m._rlk_wire_is_error(v6, i32(53317))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(50759))
+			t21 := m._rlk_wire_is_error(v6, i32(51028))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(49382))
+			t22 := m._rlk_wire_is_error(v6, i32(49651))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(49359))
+			t23 := m._rlk_wire_is_error(v6, i32(49628))
 			if t23 != 0 {
 				goto l5
 			}
-			t24 := m._rlk_reply_says(v6, i32(21460))
+			t24 := m._rlk_reply_says(v6, i32(21697))
 			if t24 == 0 {
 				goto l4
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69039), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69349), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -76100,10 +76135,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(43083), i32(0))
+			_ = m._snprintf(v9, v2, i32(43352), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(42602), i32(0))
+			_ = m._snprintf(v9, v2, i32(42912), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -76130,21 +76165,21 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(68941), i32(6))
+				t38 := m._strncmp(v6, i32(69251), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(53048)
+				v7 = i32(53317)
 				goto l12
 			}
 		l11:
-			v7 = i32(21446)
-			t39 := m._rlk_reply_says(v6, i32(21460))
+			v7 = i32(21683)
+			t39 := m._rlk_reply_says(v6, i32(21697))
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(48705)
-			t40 := m._rlk_reply_says(v6, i32(23049))
+			v7 = i32(48974)
+			t40 := m._rlk_reply_says(v6, i32(23286))
 			if t40 == 0 {
 				goto l13
 			}
@@ -76169,7 +76204,7 @@ l10:
 				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(4096)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v7))
 				v7 = i32(50)
-				t45 := m._snprintf(v5+i32(224), i32(384), i32(31359), v5+i32(64))
+				t45 := m._snprintf(v5+i32(224), i32(384), i32(31596), v5+i32(64))
 				v8 = t45
 				goto l15
 			}
@@ -76187,12 +76222,12 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(74928), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(75248), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
 			v7 = i32(49)
-			t49 := m._snprintf(v5+i32(224), i32(384), i32(31294), v5+i32(48))
+			t49 := m._snprintf(v5+i32(224), i32(384), i32(31531), v5+i32(48))
 			v8 = t49
 		}
 	l15:
@@ -76215,21 +76250,21 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(68941), i32(6))
+				t50 := m._strncmp(v6, i32(69251), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v1 = i32(53048)
+				v1 = i32(53317)
 				goto l19
 			}
 		l18:
-			v1 = i32(21446)
-			t51 := m._rlk_reply_says(v6, i32(21460))
+			v1 = i32(21683)
+			t51 := m._rlk_reply_says(v6, i32(21697))
 			if t51 != 0 {
 				goto l19
 			}
-			v1 = i32(48705)
-			t52 := m._rlk_reply_says(v6, i32(23049))
+			v1 = i32(48974)
+			t52 := m._rlk_reply_says(v6, i32(23286))
 			if t52 == 0 {
 				goto l20
 			}
@@ -76246,12 +76281,12 @@ l17:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t56 := v5
-		p55 := i32(28741)
+		p55 := i32(28978)
 		if v6 == i32(1) {
-			p55 = i32(27244)
+			p55 = i32(27481)
 		}
 		store32(m.memory, uint64(uint32(t56))+32, uint32(p55))
-		_ = m._snprintf(v5+i32(224), i32(304), i32(31141), v5+i32(32))
+		_ = m._snprintf(v5+i32(224), i32(304), i32(31378), v5+i32(32))
 		{
 			if v8 != 0 {
 				goto l21
@@ -76263,17 +76298,17 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v1))
 			t61 := v5
-			p60 := i32(43221)
+			p60 := i32(43490)
 			if v7 == i32(50) {
-				p60 = i32(38217)
+				p60 = i32(38454)
 			}
 			store32(m.memory, uint64(uint32(t61))+20, uint32(p60))
-			_ = m._snprintf(v5+i32(688), i32(192), i32(31600), v5+i32(16))
+			_ = m._snprintf(v5+i32(688), i32(192), i32(31837), v5+i32(16))
 			goto l22
 		}
 	l21:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(688), i32(192), i32(31894), v5)
+		_ = m._snprintf(v5+i32(688), i32(192), i32(32131), v5)
 	l22:
 		t64 := m._strlen(v5 + i32(688))
 		t65 := m._strlen(v5 + i32(224))
@@ -76293,7 +76328,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(69008), v6)
+	m._rlk_node_error_set(v1, v3, i32(69318), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -76382,28 +76417,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+43113))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+43382))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+43107))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+43376))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+43099))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+43368))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43091))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43360))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43083))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43352))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+42633))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+42943))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+42626))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+42936))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+42618))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+42928))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+42610))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+42920))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+42602))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+42912))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -76430,7 +76465,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(69308)
+	p3 := i32(69618)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -76442,19 +76477,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(47144))
+		t0 := m._rlk_wire_is_error(v0, i32(47413))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(51143))
+		t1 := m._rlk_wire_is_error(v0, i32(51412))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(49371))
+		t2 := m._rlk_wire_is_error(v0, i32(49640))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(47166))
+		t3 := m._rlk_wire_is_error(v0, i32(47435))
 		v1 = t3
 	}
 l0:
@@ -76464,7 +76499,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10088)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(34392))
+		t1 := m._strcmp(v0, i32(34629))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -76474,7 +76509,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(36983))
+	t0 := m._strcmp(v0+i32(10152), i32(37220))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -76482,7 +76517,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(34303))
+	t0 := m._strcmp(v0+i32(10152), i32(34540))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -76504,11 +76539,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10353))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(44619), v0+i32(10355))
+		_ = m._info_field(t2, i32(44888), v0+i32(10355))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(30207), v2)
+			t5 := m._info_field(t4, i32(30444), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -76522,18 +76557,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(36247), v2)
+			t8 := m._info_field(t7, i32(36484), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(46188), i32(0))
+			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(46457), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(41315), v2)
+			t10 := m._info_field(t9, i32(41625), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -76546,12 +76581,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(25734), v2)
+			t13 := m._info_field(t12, i32(25971), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(54823), i32(3))
+			t14 := m._memcmp(v2, i32(55133), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10283)
 			var p16 int32
@@ -76563,7 +76598,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(28764), v2)
+			t18 := m._info_field(t17, i32(29001), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -76578,13 +76613,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(44546), v0+i32(10288))
+		_ = m._info_field(t22, i32(44815), v0+i32(10288))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(46231), v2+i32(64))
+				t25 := m._info_field(v4, i32(46500), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -76594,12 +76629,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(54823), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(55133), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(27251), v2+i32(64))
+			t27 := m._info_field(v4, i32(27488), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -76609,7 +76644,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(45307), v2+i32(64))
+			t29 := m._info_field(v4, i32(45576), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -76626,19 +76661,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10286)
-		t33 := m._info_field(v4, i32(49587), v2+i32(64))
+		t33 := m._info_field(v4, i32(49856), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10152)
-		_ = m._info_field(t35, i32(42551), v4)
+		_ = m._info_field(t35, i32(42861), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(42562), v4)
+		_ = m._info_field(t37, i32(42872), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(21474), v0+i32(10216))
+		_ = m._info_field(t39, i32(21711), v0+i32(10216))
 		mem = m.memory
 		v4 = v0 + i32(10024)
 		t41 := int32(mem[uint32(v4)])
@@ -76646,14 +76681,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(36262), v4)
+		t43 := m._info_field(t42, i32(36499), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+28745))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+28982))
 		store16(mem, uint32(v0+i32(9964)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+28741))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+28978))
 		store32(mem, uint64(uint32(v0))+9960, uint32(t45))
 	}
 l0:
@@ -76684,11 +76719,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(69303))
+			t4 := m._strcspn(v0, i32(69613))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(30411), v3)
+			_ = m._snprintf(v2, i32(64), i32(30648), v3)
 			goto l0
 		}
 	l1:
@@ -76717,7 +76752,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(34392))
+		t2 := m._strcmp(v4, i32(34629))
 		if t2 != 0 {
 			goto l0
 		}
@@ -76727,23 +76762,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(34392), v1, i32(6))
+		t3 := m._memcmp(i32(34629), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+34395))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+34632))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+34392))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+34629))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(46604), v1, v2)
+		t6 := m._memcmp(i32(46873), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(38319), v1, v2)
+		t7 := m._memcmp(i32(38629), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -76751,11 +76786,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(68003), v3)
+	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(68313), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10088, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(34372), i32(0))
+	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(34609), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -76799,13 +76834,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(21203))
+				t10 := m._strcmp(v4, i32(21440))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(28753))
+				t12 := m._strcmp(t11, i32(28990))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -76817,13 +76852,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(46176))
+				t15 := m._strcmp(v4, i32(46445))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(26437))
+				t17 := m._strcmp(t16, i32(26674))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -76835,13 +76870,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(38753))
+				t20 := m._strcmp(v4, i32(39063))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(35531))
+				t22 := m._strcmp(t21, i32(35768))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -76852,7 +76887,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(41459))
+			t25 := m._strcmp(v4, i32(41769))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -76915,46 +76950,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(34168))
+					t9 := m._strcmp(v10, i32(34405))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(30411), v2)
+					_ = m._snprintf(v3, i32(64), i32(30648), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(36268))
+					t12 := m._strcmp(v10, i32(36505))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(30411), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(30648), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(42636))
+					t15 := m._strcmp(v10, i32(42946))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(30411), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(30648), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(41315))
+					t18 := m._strcmp(v10, i32(41625))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -76966,12 +77001,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(36247))
+				t21 := m._strcmp(v10, i32(36484))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(46188), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(46457), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -77099,9 +77134,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10354))])
-	p1 := i32(27936)
+	p1 := i32(28173)
 	if t0 != 0 {
-		p1 = i32(27949)
+		p1 = i32(28186)
 	}
 	return p1
 }
@@ -77113,12 +77148,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(49299)
+		v1 = i32(49568)
 		t1 := int32(m.memory[uint32(v0+i32(10353))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(49344)
+		v1 = i32(49613)
 		t2 := int32(m.memory[uint64(uint32(v0))+10776])
 		if t2 == 0 {
 			goto l0
@@ -77127,18 +77162,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(11799))
+				t3 := m._strcspn(v0, i32(12036))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(35534), i32(5))
+				t4 := m._memcmp(v0, i32(35771), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(49321)
+				return i32(49590)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(69099))
+			t5 := m._strcspn(v0, i32(69409))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -77170,18 +77205,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(11799))
+				t2 := m._strcspn(v0, i32(12036))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(35534), i32(5))
+				t3 := m._memcmp(v0, i32(35771), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(69099))
+			t4 := m._strcspn(v0, i32(69409))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -77228,18 +77263,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(8996))))
 		if t1 == 0 {
-			m.___assert_fail(i32(58535), i32(46459), i32(312), i32(36399))
+			m.___assert_fail(i32(58845), i32(46728), i32(312), i32(36636))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7440)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(50651), i32(46459), i32(313), i32(36399))
+			m.___assert_fail(i32(50920), i32(46728), i32(313), i32(36636))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7755))])
 		if t3 != 0 {
-			m.___assert_fail(i32(45339), i32(46459), i32(314), i32(36399))
+			m.___assert_fail(i32(45608), i32(46728), i32(314), i32(36636))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -77247,7 +77282,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7754))] = byte(i32(0))
 		store32(mem, uint64(uint32(v1))+48, uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(7728), i32(26), i32(31087), v1+i32(48))
+		_ = m._snprintf(v0+i32(7728), i32(26), i32(31324), v1+i32(48))
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(7696)
@@ -77281,7 +77316,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		t20 := int64(load64(mem, uint64(uint32(v1))+64))
 		store64(mem, uint32(v1), uint64(t20))
 		{
-			t21 := m._rlk_dial(v1, i32(74952), v0+i32(7444), v0+i32(7760))
+			t21 := m._rlk_dial(v1, i32(75272), v0+i32(7444), v0+i32(7760))
 			mem = m.memory
 			v3 = t21
 			if v3 != 0 {
@@ -77356,7 +77391,7 @@ func (m *Module) fn797(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v5 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(31894), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(32131), v2)
 			mem = m.memory
 		}
 	l1:
@@ -77419,7 +77454,7 @@ func (m *Module) fn798(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v1 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(31894), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(32131), v2)
 			mem = m.memory
 		}
 	l2:
@@ -77471,7 +77506,7 @@ func (m *Module) fn799(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(31894), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(32131), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -77535,11 +77570,11 @@ func (m *Module) fn799(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(38102) {
+				if v0+i32(324) == i32(38339) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(38102)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(31894), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(38339)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(32131), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -77553,7 +77588,7 @@ func (m *Module) fn799(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(52705)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(0xceee)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -77584,11 +77619,11 @@ func (m *Module) fn799(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(38102) {
+			if v0+i32(324) == i32(38339) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(38102)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31894), v1)
+			store32(mem, uint32(v1), uint32(i32(38339)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(32131), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -77663,16 +77698,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(49252)
+				p12 := i32(49521)
 				if v1 != 0 {
-					p12 = i32(50781)
+					p12 = i32(51050)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(31894), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(32131), v3)
 				mem = m.memory
 			}
 		l2:
@@ -77724,7 +77759,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(49597), i32(6))
+							t7 := m._strncmp(v0, i32(49866), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -77733,7 +77768,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._rlk_reply_says(v0, i32(43812))
+						t8 := m._rlk_reply_says(v0, i32(44081))
 						mem = m.memory
 						v0 = t8
 					}
@@ -77770,7 +77805,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m._memcmp(t17, i32(42900), i32(9))
+					t18 := m._memcmp(t17, i32(43210), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -77812,11 +77847,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(52685) {
+			if v0+i32(324) == i32(52954) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(52685)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(31894), v3)
+			store32(mem, uint32(v3), uint32(i32(52954)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(32131), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -77901,7 +77936,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(42442), i32(7))
+				t14 := m._memcmp(t13, i32(42752), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -77920,11 +77955,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(324) == i32(22760) {
+			if v0+i32(324) == i32(22997) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(22760)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31894), v3)
+			store32(mem, uint32(v3), uint32(i32(22997)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(32131), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -77987,119 +78022,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(74976), t32, i32(16))
+		t33 := m._memchr(i32(75296), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(74976), t34, i32(16))
+		t35 := m._memchr(i32(75296), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(74976), t36, i32(16))
+		t37 := m._memchr(i32(75296), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(74976), t38, i32(16))
+		t39 := m._memchr(i32(75296), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(74976), t40, i32(16))
+		t41 := m._memchr(i32(75296), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(74976), t42, i32(16))
+		t43 := m._memchr(i32(75296), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(74976), t44, i32(16))
+		t45 := m._memchr(i32(75296), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(74976), t46, i32(16))
+		t47 := m._memchr(i32(75296), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(74976)+(v11-i32(74976)+(v10-i32(74976)+(v9-i32(74976)+(v8-i32(74976)+(v7-i32(74976)+(v6-i32(74976))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(74976)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(75296)+(v11-i32(75296)+(v10-i32(75296)+(v9-i32(75296)+(v8-i32(75296)+(v7-i32(75296)+(v6-i32(75296))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75296)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(74976), t48, i32(16))
+		t49 := m._memchr(i32(75296), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(74976), t50, i32(16))
+		t51 := m._memchr(i32(75296), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(74976), t52, i32(16))
+		t53 := m._memchr(i32(75296), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(74976), t54, i32(16))
+		t55 := m._memchr(i32(75296), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(74976), t56, i32(16))
+		t57 := m._memchr(i32(75296), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(74976), t58, i32(16))
+		t59 := m._memchr(i32(75296), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(74976), t60, i32(16))
+		t61 := m._memchr(i32(75296), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(74976), t62, i32(16))
+		t63 := m._memchr(i32(75296), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(74976)+(v11-i32(74976)+(v10-i32(74976)+(v9-i32(74976)+(v8-i32(74976)+(v7-i32(74976)+(v6-i32(74976))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(74976)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(75296)+(v11-i32(75296)+(v10-i32(75296)+(v9-i32(75296)+(v8-i32(75296)+(v7-i32(75296)+(v6-i32(75296))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75296)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -78114,7 +78149,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(74976), t64, i32(10))
+			t65 := m._memchr(i32(75296), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -78127,7 +78162,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(74976))
+				v4 = v4*i32(10) + (v5 - i32(75296))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -78136,7 +78171,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(74976), t67, i32(10))
+				t68 := m._memchr(i32(75296), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -78228,7 +78263,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(46773))
+		t3 := m._strspn(v0, i32(47042))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -78267,7 +78302,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(28668), i32(19))
+					t7 := m._memcmp(t6, i32(28905), i32(19))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -78311,7 +78346,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												goto l9
 											}
 											t17 := int32(load32(mem, uint64(uint32(v3))+28))
-											t18 := m._memcmp(t17, i32(37825), i32(12))
+											t18 := m._memcmp(t17, i32(38062), i32(12))
 											mem = m.memory
 											if t18 != 0 {
 												goto l9
@@ -78410,8 +78445,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v3 = i32(0)
-		v2 = i32(69308)
-		v4 = i32(69308)
+		v2 = i32(69618)
+		v4 = i32(69618)
 		v5 = i32(0)
 		{
 			t2 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -78448,7 +78483,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v6), uint32(v4), uint32(v5))
 			mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-			t11 := m._strspn(v6, i32(68434))
+			t11 := m._strspn(v6, i32(68744))
 			mem = m.memory
 			if t11 != v5 {
 				goto l3
@@ -78580,10 +78615,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v14 = i32(0)
-					v15 = i32(69308)
+					v15 = i32(69618)
 				l5:
 					v16 = i32(0)
-					v17 = i32(69308)
+					v17 = i32(69618)
 					{
 						if v11 != 0 {
 							goto l7
@@ -78633,7 +78668,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v15), uint32(v14))
 					mem[uint32(v3+v14+i32(44))] = byte(i32(0))
-					t29 := m._strspn(v6, i32(68434))
+					t29 := m._strspn(v6, i32(68744))
 					mem = m.memory
 					if t29 != v14 {
 						goto l2
@@ -78694,7 +78729,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								goto l14
 							}
 							t37 := int32(load32(mem, uint64(uint32(v13))+28))
-							t38 := m._memcmp(t37, i32(44540), i32(5))
+							t38 := m._memcmp(t37, i32(44809), i32(5))
 							mem = m.memory
 							if t38 != 0 {
 								goto l14
@@ -78713,7 +78748,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							t42 := int32(load32(mem, uint64(uint32(v4))+28))
 							memory_copy(mem, uint32(v3), uint32(t42), uint32(v12))
 							mem[uint32(v3+v12)] = byte(i32(0))
-							t43 := m._strspn(v3, i32(46773))
+							t43 := m._strspn(v3, i32(47042))
 							mem = m.memory
 							if t43 != v12 {
 								goto l13
@@ -78760,7 +78795,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l16
 						}
 						t51 := int32(load32(mem, uint64(uint32(v13))+28))
-						t52 := m._memcmp(t51, i32(28747), i32(5))
+						t52 := m._memcmp(t51, i32(28984), i32(5))
 						mem = m.memory
 						if t52 != 0 {
 							goto l16
@@ -78792,7 +78827,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v10 != i32(6) {
 									goto l17
 								}
-								t59 := m._memcmp(v4, i32(35620), i32(6))
+								t59 := m._memcmp(v4, i32(35857), i32(6))
 								mem = m.memory
 								if t59 != 0 {
 									goto l17
@@ -79042,7 +79077,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v11), uint32(v15))
 				mem[uint32(v4+i32(8)+v15)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(46773))
+				t53 := m._strspn(v4+i32(8), i32(47042))
 				mem = m.memory
 				if t53 != v15 {
 					goto l2
@@ -79131,7 +79166,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(42076), i32(9))
+							t67 := m._memcmp(v3, i32(42386), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -79167,7 +79202,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(38272), i32(6))
+							t73 := m._memcmp(v3, i32(38509), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -79296,7 +79331,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v17), uint32(v14))
 						mem[uint32(v4+i32(8)+v14+i32(44))] = byte(i32(0))
-						t99 := m._strspn(v10, i32(68434))
+						t99 := m._strspn(v10, i32(68744))
 						mem = m.memory
 						v15 = t99
 						if v11 == 0 {
@@ -79388,7 +79423,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v11 != i32(6) {
 								goto l21
 							}
-							t111 := m._memcmp(v20, i32(35172), i32(6))
+							t111 := m._memcmp(v20, i32(35409), i32(6))
 							mem = m.memory
 							if t111 != 0 {
 								goto l21
@@ -79648,7 +79683,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(60345)
+		v1 = i32(60655)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -79738,12 +79773,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(22556)
+					p7 := i32(22793)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(31169), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(31406), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -79752,23 +79787,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(48785)
+				p4 := i32(49054)
 				if v1 != 0 {
-					p4 = i32(49241)
+					p4 = i32(49510)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(30996), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(31233), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(60718), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(61028), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(31711), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(0x7ccc), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -79778,7 +79813,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(23361)
+						v5 = i32(23598)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -79792,7 +79827,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(22834)
+						v5 = i32(23071)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -79822,7 +79857,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(22834)
+					v5 = i32(23071)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -79841,38 +79876,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(33491)
+			v5 = i32(33728)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(45280)
+			v5 = i32(45549)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(45102)
+			v5 = i32(45371)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(44560)
+			v5 = i32(44829)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(38856)
+			v5 = i32(39166)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(38806)
+			v5 = i32(39116)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(50169)
+			v5 = i32(50438)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(31894), v2)
+			m._rlk_node_error_set(v0, v1, i32(32131), v2)
 		}
 	}
 l5:
@@ -79889,14 +79924,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(21229)
+		v3 = i32(21466)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(28894)
+	v3 = i32(29131)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -79904,7 +79939,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(59177), i32(8))
+				t4 := m._strncasecmp(v1, i32(59487), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -79916,7 +79951,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(58704), i32(9))
+				t5 := m._strncasecmp(v1, i32(59014), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -79927,7 +79962,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(58644), i32(9))
+				t6 := m._strncasecmp(v1, i32(58954), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -79936,7 +79971,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(58662), i32(10))
+				t7 := m._strncasecmp(v1, i32(58972), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -79945,7 +79980,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(58654), i32(7))
+				t8 := m._strncasecmp(v1, i32(58964), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -79958,7 +79993,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(59341), i32(17))
+					t9 := m._strncasecmp(v1, i32(59651), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -79967,7 +80002,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(59322), i32(18))
+					t10 := m._strncasecmp(v1, i32(59632), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -79976,7 +80011,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(59305), i32(16))
+					t11 := m._strncasecmp(v1, i32(59615), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -79984,8 +80019,8 @@ l0:
 					goto l10
 				}
 			l12:
-				v3 = i32(59204)
-				t12 := m._strncasecmp(v1, i32(59186), i32(17))
+				v3 = i32(59514)
+				t12 := m._strncasecmp(v1, i32(59496), i32(17))
 				if t12 != 0 {
 					goto l1
 				}
@@ -79996,11 +80031,11 @@ l0:
 		l4:
 			t13 := v0
 			v5 = v5 * i32(12)
-			t14 := int32(load32(m.memory, uint32(v5+i32(75016))))
+			t14 := int32(load32(m.memory, uint32(v5+i32(75336))))
 			store32(m.memory, uint64(uint32(t13))+1668, uint32(t14))
-			t15 := int32(load32(m.memory, uint32(v5+i32(75012))))
+			t15 := int32(load32(m.memory, uint32(v5+i32(75332))))
 			store32(m.memory, uint32(v0), uint32(t15))
-			t16 := int32(load32(m.memory, uint32(v5+i32(75008))))
+			t16 := int32(load32(m.memory, uint32(v5+i32(75328))))
 			t17 := m._strlen(t16)
 			t18 := v2
 			v5 = v1 + t17
@@ -80015,7 +80050,7 @@ l0:
 					goto l14
 				}
 			l13:
-				t20 := m._strcspn(v5, i32(68514))
+				t20 := m._strcspn(v5, i32(68824))
 				v4 = t20
 				{
 					{
@@ -80032,7 +80067,7 @@ l0:
 						}
 					}
 				l15:
-					v3 = i32(54451)
+					v3 = i32(54720)
 					t23 := m._strchr(v5+v4, i32(64))
 					if t23 != 0 {
 						goto l1
@@ -80066,7 +80101,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(21229)
+	v5 = i32(21466)
 	{
 		t29 := m._is_list(v1)
 		if t29 != 0 {
@@ -80117,9 +80152,9 @@ l18:
 				goto l24
 			}
 			v3 = v0 + i32(264)
-			t36 := m._strspn(v3, i32(59357))
+			t36 := m._strspn(v3, i32(59667))
 			v1 = v3 + t36
-			t37 := m._strcspn(v1, i32(59357))
+			t37 := m._strcspn(v1, i32(59667))
 			v6 = t37
 			t38 := m._strchr(v1, i32(58))
 			v5 = t38
@@ -80168,7 +80203,7 @@ l18:
 					if t44 == i32(47) {
 						goto l27
 					}
-					t45 := m._strcspn(v1, i32(68812))
+					t45 := m._strcspn(v1, i32(69122))
 					if uint32(v1+t45) >= uint32(v5) {
 						goto l26
 					}
@@ -80207,19 +80242,19 @@ l18:
 			}
 		l28:
 			v7 = v1 - v3
-			v4 = i32(60430)
+			v4 = i32(60740)
 			if v5 != 0 {
 				goto l31
 			}
 		l30:
-			v4 = i32(69308)
+			v4 = i32(69618)
 			v5 = i32(0)
 		l31:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(30882), v2)
+			_ = m._snprintf(v6, i32(272), i32(31119), v2)
 			t50 := int32(m.memory[uint32(v6)])
 			if t50 == 0 {
 				goto l32
@@ -80228,7 +80263,7 @@ l18:
 		l34:
 			{
 				v3 = v0 + v1
-				t51 := m._strncasecmp(v3+i32(1396), i32(75116), i32(9))
+				t51 := m._strncasecmp(v3+i32(1396), i32(75436), i32(9))
 				if t51 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -80239,7 +80274,7 @@ l18:
 					goto l23
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(60430), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(60740), i32(0))
 				goto l23
 			}
 		}
@@ -80266,8 +80301,8 @@ l23:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(53994))
-		t1 := m._strpbrk(v0+t0, i32(69294))
+		t0 := m._strcspn(v0, i32(54263))
+		t1 := m._strpbrk(v0+t0, i32(69604))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -80276,43 +80311,43 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(59177), i32(8))
+			t2 := m._strncasecmp(v0, i32(59487), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(58704), i32(9))
+			t3 := m._strncasecmp(v0, i32(59014), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(58644), i32(9))
+			t4 := m._strncasecmp(v0, i32(58954), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(58662), i32(10))
+			t5 := m._strncasecmp(v0, i32(58972), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(58654), i32(7))
+			t6 := m._strncasecmp(v0, i32(58964), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(59341), i32(17))
+			t7 := m._strncasecmp(v0, i32(59651), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(59322), i32(18))
+			t8 := m._strncasecmp(v0, i32(59632), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(59305), i32(16))
+			t9 := m._strncasecmp(v0, i32(59615), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(59186), i32(17))
+			t10 := m._strncasecmp(v0, i32(59496), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strpbrk(v0, i32(69294))
+			t11 := m._strpbrk(v0, i32(69604))
 			v0 = t11
 			if v0 != 0 {
 				goto l2
@@ -80346,7 +80381,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(25840)
+	v5 = i32(26077)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -80357,7 +80392,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(39385)
+		v5 = i32(39695)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -80368,7 +80403,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(34463)
+		p8 := i32(34700)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -80379,8 +80414,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(34417)
-		t9 := m._strncmp(v3, i32(53856), i32(4))
+		v5 = i32(34654)
+		t9 := m._strncmp(v3, i32(54125), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -80406,30 +80441,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(68514))
+	t1 := m._strcspn(v1, i32(68824))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(68515))
+	t4 := m._strpbrk(v1, i32(68825))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(53874))
+			t5 := m._strcspn(v1, i32(54143))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(53870))
+			t7 := m._strcspn(v1, i32(54139))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(59177)
+			p9 := i32(59487)
 			if t8 == i32(1) {
-				p9 = i32(58704)
+				p9 = i32(59014)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -80443,38 +80478,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(52564)
+			v3 = i32(52833)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(45413)
-			t12 := m._strstr(v4, i32(53555))
+			v3 = i32(45682)
+			t12 := m._strstr(v4, i32(53824))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(53564))
+			t13 := m._strstr(v4, i32(53833))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(49124)
-			t14 := m._strstr(v4, i32(53856))
+			v3 = i32(49393)
+			t14 := m._strstr(v4, i32(54125))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(53861))
+			t15 := m._strstr(v4, i32(54130))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(47220)
-			t16 := m._strstr(v4, i32(53811))
+			v3 = i32(47489)
+			t16 := m._strstr(v4, i32(54080))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(53822))
-			p18 := i32(23501)
+			t17 := m._strstr(v4, i32(54091))
+			p18 := i32(23738)
 			if t17 != 0 {
-				p18 = i32(47220)
+				p18 = i32(47489)
 			}
 			v3 = p18
 			goto l1
@@ -80503,7 +80538,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(35150)
+		p27 := i32(35387)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -80587,16 +80622,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(22450))
+		t0 := m._strcasecmp(v0, i32(22687))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(54778))
+		t1 := m._strcmp(v0, i32(55047))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(60296), i32(4))
+			t2 := m._strncmp(v0, i32(60606), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -80604,7 +80639,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(0xd333))
+			t3 := m._strspn(v0, i32(54336))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -80628,7 +80663,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(54283), i32(3))
+			t5 := m._strncmp(v0, i32(54552), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -80645,7 +80680,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(0xd333))
+			t7 := m._strspn(v2, i32(54336))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -80669,7 +80704,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(54283), i32(3))
+			t9 := m._strncmp(v2, i32(54552), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -80686,7 +80721,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(0xd333))
+			t11 := m._strspn(v2, i32(54336))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -80710,7 +80745,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(54283), i32(3))
+			t13 := m._strncmp(v2, i32(54552), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -80727,7 +80762,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(0xd333))
+			t15 := m._strspn(v2, i32(54336))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -80748,7 +80783,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(54283), i32(3))
+			t17 := m._strncmp(v2, i32(54552), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -80812,7 +80847,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(35150)
+		p5 := i32(35387)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -80832,7 +80867,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(69099))
+			t2 := m._strcspn(v4, i32(69409))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -80844,11 +80879,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(30411), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(30648), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(69099))
+		t5 := m._strcspn(v5, i32(69409))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -80873,7 +80908,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(69099))
+		t1 := m._strcspn(v0, i32(69409))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -80884,11 +80919,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(30411), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(30648), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(69099))
+			t4 := m._strcspn(v0, i32(69409))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -80914,7 +80949,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(69099))
+			t9 := m._strcspn(v0, i32(69409))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -80951,7 +80986,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(69099))
+				t4 := m._strcspn(v0, i32(69409))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -80963,11 +80998,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(30411), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(30648), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(69099))
+			t7 := m._strcspn(v0, i32(69409))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -81009,7 +81044,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(75128))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(75448))))
 		v3 = t2
 	}
 l1:
@@ -81017,7 +81052,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(69099))
+		t3 := m._strcspn(v4, i32(69409))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -81025,11 +81060,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(30411), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(30648), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(69099))
+		t6 := m._strcspn(v5, i32(69409))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -81045,7 +81080,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(31133), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(31370), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -81055,19 +81090,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(68514))
+	t1 := m._strcspn(v1, i32(68824))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(46623))
+	t3 := m._strstr(v1, i32(46892))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(56626)
+		v5 = i32(56936)
 		if v4 == 0 {
 			goto l1
 		}
@@ -81075,35 +81110,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(68502))
+		t4 := m._strcspn(v1, i32(68812))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(68503))
+			t6 := m._strcspn(v5, i32(68813))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(53213)
-			t8 := m._strcspn(v1, i32(60396))
+			v5 = i32(53482)
+			t8 := m._strcspn(v1, i32(60706))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(68513))
+		t9 := m._strcspn(v3, i32(68823))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(68508))
+		t10 := m._strcspn(v1, i32(68818))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(53213)
-		t11 := m._strcspn(v1, i32(68503))
+		v5 = i32(53482)
+		t11 := m._strcspn(v1, i32(68813))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -81126,12 +81161,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						if v3 != i32(63) {
 							goto l3
 						}
-						v5 = i32(27738)
+						v5 = i32(27975)
 						goto l1
 					l3:
 						t14 := int32(load32(mem, uint64(uint32(v2))+52))
 						v1 = t14
-						t15 := m._strcspn(v1, i32(68513))
+						t15 := m._strcspn(v1, i32(68823))
 						mem = m.memory
 						t16 := v2
 						t17 := v1
@@ -81161,23 +81196,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							v1 = t21
 							t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t22 != i32(1) {
-								p47 := i32(48490)
+								p47 := i32(48759)
 								if v1 == i32(1) {
-									p47 = i32(48197)
+									p47 = i32(48466)
 								}
 								v5 = p47
 								goto l7
 							}
-							p23 := i32(52101)
+							p23 := i32(52370)
 							if v1 == i32(1) {
-								p23 = i32(51457)
+								p23 = i32(51726)
 							}
 							v5 = p23
 							goto l7
 						}
 					l5:
 						{
-							t24 := m._strcspn(v1, i32(68394))
+							t24 := m._strcspn(v1, i32(68704))
 							mem = m.memory
 							if uint32(t24) >= uint32(v5) {
 								goto l8
@@ -81187,16 +81222,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							{
 								t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 								if t26 != i32(1) {
-									p28 := i32(48405)
+									p28 := i32(48674)
 									if v1 == i32(1) {
-										p28 = i32(48111)
+										p28 = i32(48380)
 									}
 									v5 = p28
 									goto l7
 								}
-								p27 := i32(51925)
+								p27 := i32(52194)
 								if v1 == i32(1) {
-									p27 = i32(51279)
+									p27 = i32(51548)
 								}
 								v5 = p27
 								goto l7
@@ -81212,13 +81247,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							goto l7
 						}
 						{
-							t31 := m._strspn(v4, i32(0xd333))
+							t31 := m._strspn(v4, i32(54336))
 							mem = m.memory
 							t32 := int32(mem[uint32(v0+t31+i32(4))])
 							if t32 != 0 {
 								goto l10
 							}
-							v5 = i32(33936)
+							v5 = i32(34173)
 							goto l7
 						}
 					l10:
@@ -81229,7 +81264,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t34 == 0 {
 								goto l11
 							}
-							v5 = i32(27501)
+							v5 = i32(27738)
 							goto l7
 						}
 					l11:
@@ -81239,12 +81274,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t36 := v0 + v7 + i32(1680)
 							v1 = i32(4096) - v7
-							t37 := m._snprintf(t36, v1, i32(68817), v2+i32(32))
+							t37 := m._snprintf(t36, v1, i32(69127), v2+i32(32))
 							mem = m.memory
 							if uint32(t37) < uint32(v1) {
 								goto l12
 							}
-							v5 = i32(53352)
+							v5 = i32(53621)
 							goto l7
 						}
 					l12:
@@ -81279,9 +81314,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l14
 					}
 					t45 := int32(load32(mem, uint32(v0)))
-					p46 := i32(52438)
+					p46 := i32(52707)
 					if t45 == i32(1) {
-						p46 = i32(51798)
+						p46 = i32(52067)
 					}
 					v5 = p46
 					goto l1
@@ -81299,7 +81334,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t50 + p51
 				store32(mem, uint64(uint32(t49))+52, uint32(v1))
-				t52 := m._strcspn(v1, i32(68514))
+				t52 := m._strcspn(v1, i32(68824))
 				mem = m.memory
 				t53 := v2
 				v5 = t52
@@ -81311,9 +81346,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l16
 					}
 					t54 := int32(load32(mem, uint32(v0)))
-					p55 := i32(52011)
+					p55 := i32(52280)
 					if t54 == i32(1) {
-						p55 = i32(51366)
+						p55 = i32(51635)
 					}
 					v5 = p55
 					goto l7
@@ -81321,7 +81356,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l16:
 				t56 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t56))
-				v5 = i32(0x9988)
+				v5 = i32(39614)
 				t57 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t58 := m._rlk_url_decode(t57, v1, i32(128))
@@ -81329,10 +81364,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t58 == 0 {
 					goto l7
 				}
-				v5 = i32(68337)
+				v5 = i32(68647)
 				t59 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t59
-				t60 := m._strcspn(v3, i32(53869))
+				t60 := m._strcspn(v3, i32(54138))
 				mem = m.memory
 				t61 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t61
@@ -81344,13 +81379,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t62 != 0 {
 					goto l7
 				}
-				v5 = i32(58714)
-				t63 := m._strcspn(v3, i32(11792))
+				v5 = i32(59024)
+				t63 := m._strcspn(v3, i32(12029))
 				mem = m.memory
 				if uint32(t63) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(34544)
+				v5 = i32(34781)
 				t64 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t64 == 0 {
@@ -81360,7 +81395,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p66 := i32(0)
 				if t65 != 0 {
-					p66 = i32(34544)
+					p66 = i32(34781)
 				}
 				v5 = p66
 			}
@@ -81383,7 +81418,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t71 + p72
 		store32(mem, uint64(uint32(t70))+52, uint32(v1))
-		t73 := m._strcspn(v1, i32(68515))
+		t73 := m._strcspn(v1, i32(68825))
 		mem = m.memory
 		t74 := v2
 		v5 = t73
@@ -81419,15 +81454,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l18
 				}
 				t81 := int32(load32(mem, uint32(v0)))
-				p82 := i32(54689)
+				p82 := i32(54958)
 				if t81 == i32(1) {
-					p82 = i32(54620)
+					p82 = i32(54889)
 				}
 				v5 = p82
 				goto l1
 			}
 		l18:
-			v5 = i32(26459)
+			v5 = i32(26696)
 			if v3 == 0 {
 				goto l1
 			}
@@ -81471,7 +81506,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t132 != 0 {
 								goto l33
 							}
-							v5 = i32(35461)
+							v5 = i32(35698)
 							goto l1
 						}
 					l33:
@@ -81491,16 +81526,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t128 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t128 != i32(1) {
-							p130 := i32(48594)
+							p130 := i32(48863)
 							if v1 == i32(1) {
-								p130 = i32(48302)
+								p130 = i32(48571)
 							}
 							v5 = p130
 							goto l1
 						}
-						p129 := i32(52335)
+						p129 := i32(52604)
 						if v1 == i32(1) {
-							p129 = i32(51694)
+							p129 = i32(51963)
 						}
 						v5 = p129
 						goto l1
@@ -81514,7 +81549,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t90 != i32(1) {
 						goto l21
 					}
-					t91 := m._strncmp(v1, i32(53792), i32(18))
+					t91 := m._strncmp(v1, i32(54061), i32(18))
 					mem = m.memory
 					t92 := v1
 					v5 = t91
@@ -81525,14 +81560,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t92 + p93
 					{
 						if v5 != 0 {
-							t101 := m._strncmp(v1, i32(53660), i32(18))
+							t101 := m._strncmp(v1, i32(53929), i32(18))
 							mem = m.memory
 							v5 = t101
 							if v5 != 0 {
 								t111 := int32(load32(mem, uint32(v0)))
-								p112 := i32(52875)
+								p112 := i32(53144)
 								if t111 == i32(1) {
-									p112 = i32(52715)
+									p112 = i32(52984)
 								}
 								v5 = p112
 								goto l1
@@ -81543,13 +81578,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p102 = i32(0)
 							}
 							v1 = t103 + p102
-							v5 = i32(42731)
+							v5 = i32(43041)
 							t104 := int32(mem[uint32(v3)])
 							if t104 != 0 {
 								goto l23
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t105 := m._strcspn(v1, i32(68518))
+							t105 := m._strcspn(v1, i32(68828))
 							mem = m.memory
 							t106 := v2
 							v5 = t105
@@ -81557,14 +81592,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t107 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t107))
 							v1 = v1 + v5
-							v5 = i32(61057)
+							v5 = i32(61367)
 							t108 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t108 == 0 {
 								goto l23
 							}
 							t109 := int32(mem[uint32(v3)])
-							p110 := i32(11908)
+							p110 := i32(12145)
 							if t109 != 0 {
 								p110 = i32(0)
 							}
@@ -81574,13 +81609,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(42731)
+						v5 = i32(43041)
 						t94 := int32(mem[uint32(v7)])
 						if t94 != 0 {
 							goto l23
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t95 := m._strcspn(v1, i32(68518))
+						t95 := m._strcspn(v1, i32(68828))
 						mem = m.memory
 						t96 := v2
 						v5 = t95
@@ -81588,14 +81623,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t97 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t97))
 						v1 = v1 + v5
-						v5 = i32(61057)
+						v5 = i32(61367)
 						t98 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t98 == 0 {
 							goto l23
 						}
 						t99 := int32(mem[uint32(v7)])
-						p100 := i32(11908)
+						p100 := i32(12145)
 						if t99 != 0 {
 							p100 = i32(0)
 						}
@@ -81608,16 +81643,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l21:
 				{
-					t113 := m._strncmp(v1, i32(53591), i32(7))
+					t113 := m._strncmp(v1, i32(53860), i32(7))
 					mem = m.memory
 					v5 = t113
 					if v5 == 0 {
 						goto l26
 					}
 					t114 := int32(load32(mem, uint32(v0)))
-					p115 := i32(46982)
+					p115 := i32(47251)
 					if t114 == i32(1) {
-						p115 = i32(46894)
+						p115 = i32(47163)
 					}
 					v5 = p115
 					goto l1
@@ -81628,7 +81663,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t116 == 0 {
 						goto l27
 					}
-					v5 = i32(42702)
+					v5 = i32(43012)
 					goto l1
 				}
 			l27:
@@ -81668,7 +81703,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l29:
-				t125 := m._strcspn(v1, i32(68518))
+				t125 := m._strcspn(v1, i32(68828))
 				mem = m.memory
 				v5 = t125
 				if v5 != 0 {
@@ -81684,7 +81719,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l30:
-		v5 = i32(54550)
+		v5 = i32(54819)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -81905,7 +81940,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(68269)
+					v7 = i32(68579)
 					goto l2
 				}
 			}
@@ -81926,12 +81961,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(38088)
+		v7 = i32(38325)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+280))
 		store64(mem, uint64(uint32(v2))+8, uint64(t10))
-		v7 = i32(39351)
+		v7 = i32(39661)
 		t11 := v2 + i32(8)
 		v6 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v6, i32(256))
@@ -81939,13 +81974,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(47389)
-		t13 := m._strpbrk(v6, i32(53866))
+		v7 = i32(47658)
+		t13 := m._strpbrk(v6, i32(54135))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(60271))
+		t14 := m._strspn(v6, i32(60581))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -81964,7 +81999,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(54131)
+		v7 = i32(54400)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -81982,7 +82017,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v7 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(34498)
+					v7 = i32(34735)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v9)])
@@ -81995,7 +82030,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(34498)
+		v7 = i32(34735)
 		t21 := m._strchr(v6, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -82015,7 +82050,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(68291)
+		v7 = i32(68601)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -82028,7 +82063,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(60560)
+		v7 = i32(60870)
 		if v6 == 0 {
 			goto l2
 		}
@@ -82051,7 +82086,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(60560)
+		p30 := i32(60870)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -82069,7 +82104,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(68514))
+	t2 := m._strcspn(v3, i32(68824))
 	mem = m.memory
 	v4 = t2
 	{
@@ -82096,7 +82131,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+75144))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+75464))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -82107,7 +82142,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(61155)
+		v4 = i32(61465)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -82118,7 +82153,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(61206)
+			v4 = i32(61516)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -82131,7 +82166,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(60502)
+				v4 = i32(60812)
 				if v6 != 0 {
 					goto l4
 				}
@@ -82146,7 +82181,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(68312)
+		p14 := i32(68622)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -82171,9 +82206,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(22115)
+	p2 := i32(22352)
 	if v4 != 0 {
-		p2 = i32(22121)
+		p2 = i32(22358)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -82261,7 +82296,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(75152))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(75472))))
 			v10 = t4
 		}
 	l3:
@@ -82271,9 +82306,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(10360)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+69013))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+69323))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+69021))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+69331))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -82289,18 +82324,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(69308)
+			p10 := i32(69618)
 			if v11 != 0 {
-				p10 = i32(68948)
+				p10 = i32(69258)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(69308)
+			p12 := i32(69618)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(30909), v6)
+			_ = m._rlk_error(v10, i32(0), i32(31146), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -82498,7 +82533,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10216)
-				t2 := m._strncmp(v4, i32(60349), i32(8))
+				t2 := m._strncmp(v4, i32(60659), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -82507,7 +82542,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(60367), i32(9))
+			t3 := m._strncmp(v4, i32(60677), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -82616,7 +82651,7 @@ l0:
 	l5:
 		store32(mem, uint64(uint32(v1))+32, uint32(v7))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		m._rlk_warn(v8, i32(1), v9, v7, i32(35893), v1+i32(32))
+		m._rlk_warn(v8, i32(1), v9, v7, i32(36130), v1+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -82642,7 +82677,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(31842), v1+i32(16))
+			m._rlk_trace(v4, i32(32079), v1+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -82715,12 +82750,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(44589)
+		p45 := i32(44858)
 		if v8 == i32(27) {
-			p45 = i32(34675)
+			p45 = i32(34912)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(41584), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(41894), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -82756,16 +82791,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(38141)
-		v7 = i32(60865)
+		v6 = i32(38378)
+		v7 = i32(61175)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(68868)
-		v7 = i32(69308)
+		v6 = i32(69178)
+		v7 = i32(69618)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -82824,7 +82859,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(30751), v4)
+	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(30988), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -82941,7 +82976,7 @@ l10:
 	v6 = v6 | i64(1)
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(37076), v3)
+	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(37313), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -83011,7 +83046,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10336))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(69308), i32(31735), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(69618), i32(31972), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_witness_resolved(v0 int32) {
@@ -83047,7 +83082,7 @@ func (m *Module) _rlk_witness_resolved(v0 int32) {
 					goto l1
 				}
 				store32(mem, uint32(v1), uint32(v2+i32(1028)))
-				m._rlk_node_error_set(v1+i32(8), i32(7), i32(31625), v1)
+				m._rlk_node_error_set(v1+i32(8), i32(7), i32(31862), v1)
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+1544))
 				t7 := int32(load32(mem, uint64(uint32(t6))+1836))
@@ -83149,7 +83184,7 @@ l1:
 	store64(mem, uint32(v1+i32(8)+i32(40)), uint64(t20))
 	t21 := int64(load64(mem, uint64(uint32(v1))+56))
 	store64(mem, uint64(uint32(v1))+8, uint64(t21))
-	t22 := m._rlk_dial(v1+i32(8), i32(75176), v0+i32(2628), v1+i32(104))
+	t22 := m._rlk_dial(v1+i32(8), i32(75496), v0+i32(2628), v1+i32(104))
 	mem = m.memory
 	t23 := v0
 	v2 = t22
@@ -83253,7 +83288,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				p7 = i32(1)
 			}
 			v3 = p7
-			v5 = v3*i32(12) + i32(75200)
+			v5 = v3*i32(12) + i32(75520)
 		l2:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(7616)))
@@ -83357,7 +83392,7 @@ func (m *Module) fn844(v0, v1, v2, v3 int32) {
 		p3 = i32(165)
 	}
 	v3 = p3
-	v7 = v1*i32(12) + i32(75200)
+	v7 = v1*i32(12) + i32(75520)
 	t4 := int32(mem[uint32(v5+i32(64))])
 	v2 = t4
 	{
@@ -83396,8 +83431,8 @@ func (m *Module) fn844(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		store32(mem, uint32(v4), uint32(i32(38102)))
-		m._rlk_node_error_set(v4+i32(8), i32(1), i32(31894), v4)
+		store32(mem, uint32(v4), uint32(i32(38339)))
+		m._rlk_node_error_set(v4+i32(8), i32(1), i32(32131), v4)
 		mem = m.memory
 		t13 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t14 := int32(load32(mem, uint64(uint32(t13))+1836))
@@ -83429,7 +83464,7 @@ func (m *Module) _open_connection(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(1552), i32(64), i32(30411), v1)
+		_ = m._snprintf(v0+i32(1552), i32(64), i32(30648), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+2584, uint32(i32(0)))
 		store64(mem, uint64(uint32(v0))+2576, uint64(i64(1)))
@@ -83467,7 +83502,7 @@ l0:
 				goto l1
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v3))
-			m._rlk_node_error_set(v1+i32(24), i32(7), i32(31625), v1+i32(16))
+			m._rlk_node_error_set(v1+i32(24), i32(7), i32(31862), v1+i32(16))
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v0))+1544))
 			t10 := int32(load32(mem, uint64(uint32(t9))+1836))
@@ -83523,7 +83558,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 			if t1 == 0 {
 				goto l1
 			}
-			m._rlk_node_error_set(v1+i32(312), i32(7), i32(25686), i32(0))
+			m._rlk_node_error_set(v1+i32(312), i32(7), i32(25923), i32(0))
 			mem = m.memory
 			goto l0
 		}
@@ -83953,9 +83988,9 @@ func (m *Module) fn850(v0 int32) {
 				t28 := int32(mem[uint32(v0)])
 				v4 = t28
 				store32(mem, uint64(uint32(v1))+12, uint32(v3))
-				store32(mem, uint64(uint32(v1))+4, uint32(i32(37603)))
+				store32(mem, uint64(uint32(v1))+4, uint32(i32(37840)))
 				t30 := v1
-				p29 := i32(23698)
+				p29 := i32(23935)
 				if v4 != 0 {
 					p29 = v0
 				}
@@ -83984,7 +84019,7 @@ func (m *Module) fn850(v0 int32) {
 				p35 = i32(1)
 			}
 			v0 = p35
-			v3 = v0*i32(12) + i32(75200)
+			v3 = v0*i32(12) + i32(75520)
 		l12:
 			{
 				store32(mem, uint64(uint32(v1))+220, uint32(v4+i32(7616)))
@@ -84032,7 +84067,7 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(75200)
+	v4 = v2 - i32(75520)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -84106,9 +84141,9 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 						if t17 == i32(1) {
 							goto l4
 						}
-						v6 = i32(33562)
-						v0 = i32(33562)
-						t18 := m._rlk_reply_says(v4, i32(45388))
+						v6 = i32(33799)
+						v0 = i32(33799)
+						t18 := m._rlk_reply_says(v4, i32(45657))
 						mem = m.memory
 						if t18 == 0 {
 							goto l5
@@ -84116,22 +84151,22 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v0 = i32(41238)
-					t19 := m._rlk_reply_says(v4, i32(34311))
+					v0 = i32(41548)
+					t19 := m._rlk_reply_says(v4, i32(34548))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v6 = i32(37006)
-					v0 = i32(34623)
-					t20 := m._rlk_reply_says(v4, i32(43780))
+					v6 = i32(37243)
+					v0 = i32(34860)
+					t20 := m._rlk_reply_says(v4, i32(44049))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v4, i32(43812))
+				t21 := m._rlk_reply_says(v4, i32(44081))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -84211,18 +84246,18 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 				goto l10
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v0))
-			m._rlk_node_error_set(v3+i32(312), i32(59), i32(31894), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(312), i32(59), i32(32131), v3+i32(32))
 			mem = m.memory
 			goto l11
 		l10:
 			{
 				t38 := int32(load32(mem, uint64(uint32(v1))+28))
-				t39 := m._strcmp(t38, i32(22642))
+				t39 := m._strcmp(t38, i32(22879))
 				mem = m.memory
 				if t39 != 0 {
 					goto l12
 				}
-				m._rlk_node_error_set(v3+i32(312), i32(10), i32(37994), i32(0))
+				m._rlk_node_error_set(v3+i32(312), i32(10), i32(38231), i32(0))
 				mem = m.memory
 				goto l11
 			}
@@ -84231,9 +84266,9 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 				if v4 != i32(1) {
 					goto l13
 				}
-				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(75200))))
+				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(75520))))
 				store64(mem, uint32(v3), uint64(t40))
-				m._rlk_node_error_set(v3+i32(312), i32(25), i32(30478), v3)
+				m._rlk_node_error_set(v3+i32(312), i32(25), i32(30715), v3)
 				mem = m.memory
 				goto l11
 			}
@@ -84247,7 +84282,7 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 					goto l14
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(64)|i32(4)))
-				m._rlk_node_error_set(v3+i32(312), i32(60), i32(31809), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(312), i32(60), i32(32046), v3+i32(16))
 				mem = m.memory
 				goto l11
 			}
@@ -84335,8 +84370,8 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 			goto l0
 		}
 	l21:
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(21186)))
-		m._rlk_node_error_set(v3+i32(312), i32(10), i32(31894), v3+i32(48))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(21423)))
+		m._rlk_node_error_set(v3+i32(312), i32(10), i32(32131), v3+i32(48))
 		mem = m.memory
 		t56 := int32(load32(mem, uint64(uint32(v2))+1544))
 		t57 := int32(load32(mem, uint64(uint32(t56))+1836))
@@ -84447,8 +84482,8 @@ func (m *Module) fn853(v0, v1 int32) {
 			goto l7
 		}
 	l1:
-		store32(mem, uint32(v2), uint32(i32(37838)))
-		m._rlk_node_error_set(v2+i32(8), i32(1), i32(31894), v2)
+		store32(mem, uint32(v2), uint32(i32(38075)))
+		m._rlk_node_error_set(v2+i32(8), i32(1), i32(32131), v2)
 		mem = m.memory
 		t18 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t19 := int32(load32(mem, uint64(uint32(t18))+1836))
@@ -84592,7 +84627,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(38298)
+	v3 = i32(38608)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -84747,7 +84782,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(11804))
+					t16 := m._strspn(v18, i32(12041))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -84760,13 +84795,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(75280)
+						return i32(75600)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(75552))))
+						t17 := int32(load32(mem, uint32(v3+i32(75872))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -84796,7 +84831,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(75560))))
+							t22 := int64(load64(mem, uint32(v3+i32(75880))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -84806,7 +84841,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(75280)
+							return i32(75600)
 						}
 					}
 				l16:
@@ -84814,7 +84849,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(75280)
+					return i32(75600)
 				}
 			l19:
 				v12 = v18 + v14
@@ -84823,7 +84858,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(75280)
+				v3 = i32(75600)
 				if v7 != v0 {
 					goto l0
 				}
@@ -84860,7 +84895,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(75344)
+		v3 = i32(75664)
 		if v8 == 0 {
 			goto l0
 		}
@@ -85012,7 +85047,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(21903), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(22140), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -85084,11 +85119,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(58631))
+			t6 := m._strstr(v2, i32(58941))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(47077))
+			t7 := m._strstr(v2, i32(47346))
 			if t7 != 0 {
 				goto l3
 			}
@@ -85122,13 +85157,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(69308)
+	p3 := i32(69618)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(60345)
+		p3 = i32(60655)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(75552)
+		p5 = i32(75872)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -85159,7 +85194,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(84280))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(84600))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -85234,11 +85269,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(75596))))
+			t6 := int32(load32(mem, uint32(v3+i32(75916))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(75592))])
+			t7 := int32(mem[uint32(v3+i32(75912))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(75588))))
+			t8 := int32(load32(mem, uint32(v3+i32(75908))))
 			v6 = t8
 			goto l9
 		}
@@ -85440,7 +85475,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(75674))])
+				t45 := int32(mem[uint32(v7+i32(75994))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -85512,7 +85547,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(75674))])
+			t52 := int32(mem[uint32(v5+i32(75994))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -85621,7 +85656,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(47082))
+			t0 := m._strspn(v0, i32(47351))
 			if t0 != 0 {
 				goto l0
 			}
@@ -85629,13 +85664,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(46838))
+		t1 := m._strspn(v0, i32(47107))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(59355), i32(3))
+		t2 := m._strncmp(v2, i32(59665), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -85643,7 +85678,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(58625), i32(5))
+		t3 := m._strncmp(v2, i32(58935), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -85656,7 +85691,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(36983), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(37220), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -85675,7 +85710,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(34303), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(34540), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -85700,9 +85735,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(53546))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(53815))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(46623))
+				t2 := m._strstr(v0, i32(46892))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -85725,7 +85760,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(75678), i32(9))
+			t1 := m._strncasecmp(v0, i32(75998), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -85756,15 +85791,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(36983), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(37220), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(52270)
+					p4 := i32(52539)
 					if t3 != 0 {
-						p4 = i32(51628)
+						p4 = i32(51897)
 					}
 					return p4
 				}
@@ -85777,9 +85812,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(0xbbb8)
+			p6 := i32(48325)
 			if t5 != 0 {
-				p6 = i32(47800)
+				p6 = i32(48069)
 			}
 			return p6
 		}
@@ -85789,13 +85824,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(59355))
+		t0 := m._strstr(v0, i32(59665))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(53994))
+			t1 := m._strcspn(v0, i32(54263))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -85803,7 +85838,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(27244), i32(6))
+				t2 := m._strncasecmp(v3, i32(27481), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -85826,7 +85861,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(53994))
+			t3 := m._strcspn(v0, i32(54263))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -85834,7 +85869,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(26429), i32(7))
+				t4 := m._strncasecmp(v3, i32(26666), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -85857,7 +85892,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(53994))
+			t5 := m._strcspn(v0, i32(54263))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -85865,7 +85900,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(53908), i32(10))
+				t6 := m._strncasecmp(v3, i32(54177), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -85888,7 +85923,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(53994))
+			t7 := m._strcspn(v0, i32(54263))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -85896,7 +85931,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(36965), i32(3))
+				t8 := m._strncasecmp(v3, i32(37202), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -85918,7 +85953,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(53994))
+		t9 := m._strcspn(v0, i32(54263))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -85926,7 +85961,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(28610), i32(3))
+			t10 := m._strncasecmp(v3, i32(28847), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -85945,7 +85980,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(53872))
+		t11 := m._strpbrk(v0, i32(54141))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -85954,15 +85989,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(38334), i32(8))
+			t12 := m._strncasecmp(v3, i32(38644), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(38325), i32(8))
+			t13 := m._strncasecmp(v3, i32(38635), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(53872))
+			t14 := m._strpbrk(v3, i32(54141))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -85978,7 +86013,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(53872))
+		t0 := m._strpbrk(v0, i32(54141))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -85987,51 +86022,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(53624), i32(7))
+			t1 := m._strncasecmp(v3, i32(53893), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(53679), i32(12))
+			t2 := m._strncasecmp(v3, i32(53948), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(53740), i32(11))
+			t3 := m._strncasecmp(v3, i32(54009), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(53579), i32(11))
+			t4 := m._strncasecmp(v3, i32(53848), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(53838), i32(17))
+			t5 := m._strncasecmp(v3, i32(54107), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(53765), i32(20))
+			t6 := m._strncasecmp(v3, i32(54034), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(53752), i32(12))
+			t7 := m._strncasecmp(v3, i32(54021), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(53692), i32(13))
+			t8 := m._strncasecmp(v3, i32(53961), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(53644), i32(15))
+			t9 := m._strncasecmp(v3, i32(53913), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(53660), i32(18))
+			t10 := m._strncasecmp(v3, i32(53929), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(53792), i32(18))
+			t11 := m._strncasecmp(v3, i32(54061), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(53872))
+			t12 := m._strpbrk(v3, i32(54141))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -86040,27 +86075,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(53638), i32(5))
+			t13 := m._strncasecmp(v3, i32(53907), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(53786), i32(5))
+			t14 := m._strncasecmp(v3, i32(54055), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(53615), i32(8))
+			t15 := m._strncasecmp(v3, i32(53884), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(53609), i32(14))
+			t16 := m._strncasecmp(v3, i32(53878), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(53591), i32(7))
+			t17 := m._strncasecmp(v3, i32(53860), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(53872))
+			t18 := m._strpbrk(v3, i32(54141))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -86069,9 +86104,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(48002)
+		p20 := i32(48271)
 		if t19 != 0 {
-			p20 = i32(47745)
+			p20 = i32(48014)
 		}
 		v1 = p20
 	}
@@ -86079,17 +86114,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(52206)
+	p22 := i32(52475)
 	if t21 != 0 {
-		p22 = i32(51563)
+		p22 = i32(51832)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(47856)
+	p1 := i32(48125)
 	if t0 != 0 {
-		p1 = i32(47596)
+		p1 = i32(47865)
 	}
 	return p1
 }
@@ -86188,7 +86223,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(75696))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(76016))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -86610,7 +86645,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(54016))])
+							t59 := int32(mem[uint32(t58+v4+i32(54285))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -86658,7 +86693,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(54016))])
+					t68 := int32(mem[uint32(v6+i32(54285))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -86727,7 +86762,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(62)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(75712))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(76032))))
 		v1 = t0
 	}
 l0:
@@ -86747,15 +86782,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(60423), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(60733), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(47082))
+		t3 := m._strspn(v2, i32(47351))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(59355), i32(3))
+		t5 := m._strncmp(v2+v4, i32(59665), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -86769,14 +86804,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(46707))
+		t9 := m._strspn(v4, i32(46976))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(54053))
+			t11 := m._strspn(v4+i32(1), i32(54322))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -86794,7 +86829,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(0xd333))
+			t16 := m._strspn(v8, i32(54336))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -86830,7 +86865,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(60385))
+						t20 := m._strcspn(v2, i32(60695))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -86846,7 +86881,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(56703))
+					t22 := m._strstr(v8, i32(57013))
 					if t22 != 0 {
 						goto l7
 					}
@@ -86875,7 +86910,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(53994))
+					t25 := m._strcmp(v8, i32(54263))
 					if t25 == 0 {
 						goto l11
 					}
@@ -86884,36 +86919,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(69308)
+						p27 := i32(69618)
 						if v6 != 0 {
-							p27 = i32(53479)
+							p27 = i32(53748)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(0xd333))
+						t28 := m._strspn(v8+i32(1), i32(54336))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(60430)
+						v8 = i32(60740)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(69308)
+				p26 := i32(69618)
 				if v6 != 0 {
-					p26 = i32(53479)
+					p26 = i32(53748)
 				}
 				v6 = p26
-				v8 = i32(60430)
+				v8 = i32(60740)
 				goto l13
 			}
 		l11:
-			p30 := i32(69308)
+			p30 := i32(69618)
 			if v6 != 0 {
-				p30 = i32(53479)
+				p30 = i32(53748)
 			}
 			v6 = p30
 		}
@@ -86927,7 +86962,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(30867), v3)
+		_ = m._snprintf(v0, v1, i32(31104), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -86940,7 +86975,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(11800))
+	t0 := m._strcmp(v0, i32(12037))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -86989,7 +87024,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(22229)
+			v7 = i32(22466)
 			goto l1
 		}
 	l0:
@@ -87018,19 +87053,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(69306))
+			t8 := m._strspn(v3, i32(69616))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(69306))
+				t10 := m._strspn(v3, i32(69616))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(46619), i32(3))
+				t11 := m._strncmp(v11, i32(46888), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(46643))
+				t12 := m._strspn(v11+i32(3), i32(46912))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -87041,19 +87076,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(48934))
+							t14 := m._behind_name(v3, i32(49203))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(30121))
+							t15 := m._behind_name(v3, i32(30358))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(40913)
+						v3 = i32(41223)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -87066,10 +87101,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(60380))
+					t17 := m._strspn(v3, i32(60690))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(68824), i32(7))
+						t18 := m._strncmp(v11, i32(69134), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -87078,7 +87113,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(46643))
+							t23 := m._strspn(v11, i32(46912))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -87092,10 +87127,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(46643))
+						t22 := m._strspn(v11, i32(46912))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(53993), i32(2))
+							t25 := m._strncmp(v11+v12, i32(54262), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -87111,7 +87146,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(59027)
+						v3 = i32(59337)
 						goto l7
 					}
 				l13:
@@ -87119,7 +87154,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t27 == 0 {
 						goto l3
 					}
-					v3 = i32(30257)
+					v3 = i32(30494)
 				}
 			l7:
 				t28 := m._complain(v4, v3, i32(0))
@@ -87154,7 +87189,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(59355))
+	t0 := m._strstr(v0, i32(59665))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -87194,7 +87229,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(68406))
+			t7 := m._strspn(v3, i32(68716))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -87252,7 +87287,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(68951), v3)
+		t3 := m._snprintf(v5, i32(256), i32(69261), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -87287,13 +87322,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(46643))
+			t3 := m._strspn(v6, i32(46912))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(53993), i32(2))
+			t4 := m._strncmp(v6+v5, i32(54262), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -87418,7 +87453,7 @@ l31:
 				l14:
 					{
 						t37 := int32(load32(mem, uint32(v5)))
-						t38 := m._strcmp(t37, i32(11800))
+						t38 := m._strcmp(t37, i32(12037))
 						mem = m.memory
 						if t38 == 0 {
 							goto l13
@@ -87477,7 +87512,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._complain(v0, i32(59027), i32(0))
+												t51 := m._complain(v0, i32(59337), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -87496,7 +87531,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(59355))
+											t53 := m._strstr(v10, i32(59665))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -87509,19 +87544,19 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._complain(v0, i32(47562), i32(0))
+														t58 := m._complain(v0, i32(47831), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._complain(v0, i32(47516), v2)
+													t57 := m._complain(v0, i32(47785), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												t55 := m._complain(v0, i32(31894), v2+i32(16))
+												t55 := m._complain(v0, i32(32131), v2+i32(16))
 												mem = m.memory
 												v5 = t55
 												goto l21
@@ -87533,7 +87568,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(59355))
+										t60 := m._strstr(v10, i32(59665))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -87545,7 +87580,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(58621))
+											t63 := m._strcspn(v5, i32(58931))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -87560,7 +87595,7 @@ l31:
 										t65 := m._rlk_advice_for_hosts(v10)
 										mem = m.memory
 										store32(mem, uint64(uint32(v2))+32, uint32(t65))
-										t66 := m._complain(v0, i32(31894), v2+i32(32))
+										t66 := m._complain(v0, i32(32131), v2+i32(32))
 										mem = m.memory
 										v5 = t66
 									}
@@ -87584,7 +87619,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(69306))
+										t71 := m._strspn(v6+v4, i32(69616))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -87604,14 +87639,14 @@ l31:
 								goto l17
 							}
 						}
-						t42 := m._complain(v0, i32(22378), i32(0))
+						t42 := m._complain(v0, i32(22615), i32(0))
 						mem = m.memory
 						v5 = t42
 						goto l1
 					}
 				}
 				if v9 == 0 {
-					t74 := m._complain(v0, i32(67695), i32(0))
+					t74 := m._complain(v0, i32(68005), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -87621,13 +87656,13 @@ l31:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(11800))
+					t34 := m._strcmp(t33, i32(12037))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(48948), i32(0))
+						t36 := m._complain(v0, i32(49217), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -87643,7 +87678,7 @@ l31:
 			}
 		l12:
 			{
-				t75 := m._strdup(i32(11800))
+				t75 := m._strdup(i32(12037))
 				mem = m.memory
 				v8 = t75
 				if v8 != 0 {
@@ -87706,19 +87741,19 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(59027)
+		v4 = i32(59337)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint32(v0+v3<<2)))
-			t4 := m._strcmp(t3, i32(11800))
+			t4 := m._strcmp(t3, i32(12037))
 			mem = m.memory
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(67695)
+			v4 = i32(68005)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
@@ -87749,7 +87784,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(36569), v4+i32(64))
+			t1 := m._sscanf(v1, i32(36806), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -87771,7 +87806,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(11800))
+					t6 := m._strcmp(t5, i32(12037))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -87807,7 +87842,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(31894), v4)
+		_ = m._snprintf(v2, v3, i32(32131), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -87820,11 +87855,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(68951), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(69261), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(69308)
+		p16 := i32(69618)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -87859,13 +87894,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(69308)
+		p24 := i32(69618)
 		if v8 != 0 {
-			p24 = i32(69082)
+			p24 = i32(69392)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(31103), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(31340), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -87997,7 +88032,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(53549), v1, i32(6))
+			t1 := m._memchr(i32(53818), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -88031,7 +88066,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(47082))
+	t0 := m._strspn(v0, i32(47351))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -88044,11 +88079,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(59355), i32(3))
+		t2 := m._strncmp(v0, i32(59665), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(58625), i32(5))
+		t3 := m._strncmp(v0, i32(58935), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -88095,12 +88130,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(47069), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(47338), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(11781))
+				t7 := m._strspn(v6, i32(12018))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -88133,7 +88168,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(47082))
+				t14 := m._strspn(v2, i32(47351))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -88145,12 +88180,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(59355), i32(3))
+				t16 := m._strncmp(v2, i32(59665), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(58625), i32(5))
+				t17 := m._strncmp(v2, i32(58935), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -88192,7 +88227,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(53549), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(53818), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -88211,7 +88246,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(53549), v7, i32(6))
+					t25 := m._memchr(i32(53818), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -88241,7 +88276,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(53549), v6, i32(6))
+				t29 := m._memchr(i32(53818), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -88500,11 +88535,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(0xd333))
+			t82 := m._strspn(v2, i32(54336))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(59359))
+				t83 := m._strspn(v2, i32(59669))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -88576,7 +88611,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(53549), v4, i32(6))
+				t4 := m._memchr(i32(53818), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -88647,7 +88682,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(54078))
+		t3 := m._strspn(v1, i32(54347))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -88694,11 +88729,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(75980))))
+	t2 := int32(load32(mem, uint32(v6+i32(76300))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(75976))))
+			t3 := int32(load32(mem, uint32(v6+i32(76296))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -88712,96 +88747,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(35531), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(35768), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(77552)
+						v1 = i32(77872)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28753), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28990), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(77556)
+						v1 = i32(77876)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39094), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39404), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(77560)
+						v1 = i32(77880)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38338), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38648), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(77564)
+						v1 = i32(77884)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38279), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38589), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(77568)
+						v1 = i32(77888)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(36282), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(36519), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(77572)
+						v1 = i32(77892)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(58619), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(58929), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(77576)
+						v1 = i32(77896)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(56583), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(56893), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(35515)
+						v1 = i32(35752)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(77580)
+					v1 = i32(77900)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(35515)
+					p18 := i32(35752)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -88826,9 +88861,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(42096)
+						p23 := i32(42406)
 						if v2 != 0 {
-							p23 = i32(35126)
+							p23 = i32(35363)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -88840,12 +88875,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(42096)
+							p25 = i32(42406)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(35126)
+					v1 = i32(35363)
 					goto l7
 				}
 			default:
@@ -88860,17 +88895,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(58362)
+				v1 = i32(58672)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(76004))))
+			t4 := int32(load32(mem, uint32(v1+i32(76324))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(76008)
+				v1 = v1 + i32(76328)
 				v8 = i64(0)
 			l6:
 				{
@@ -88878,7 +88913,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76020))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76340))))
 						v1 = t8
 						goto l7
 					}
@@ -88939,19 +88974,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(69308)
+		p1 := i32(69618)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(28599)
+			p1 = i32(28836)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(28599)
+			p2 = i32(28836)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(75988)
+		v8 = v7 + i32(76308)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(75980))))
+		t3 := int32(load32(mem, uint32(v7+i32(76300))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -88961,11 +88996,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(76000))))
+				t6 := int32(load32(mem, uint32(v9+i32(76320))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(75992))))
+					t8 := int32(load32(mem, uint32(v9+i32(76312))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -88980,7 +89015,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(30506), v4)
+				_ = m._snprintf(v2, v3, i32(30743), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -88988,11 +89023,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(75992))))
+				t12 := int32(load32(mem, uint32(v0+i32(76312))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(75996))))
+				t13 := int32(load32(mem, uint32(v0+i32(76316))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -89001,7 +89036,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(30936), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(31173), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -89029,11 +89064,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(75976))))
+		t0 := int32(load32(mem, uint32(v0+i32(76296))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(75980))))
+		t1 := int32(load32(mem, uint32(v0+i32(76300))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -89045,9 +89080,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(75976))))
+		t0 := int32(load32(mem, uint32(v3+i32(76296))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(75980))))
+			t2 := int32(load32(mem, uint32(v3+i32(76300))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -89068,12 +89103,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(75980))))
+		t1 := int32(load32(mem, uint32(v3+i32(76300))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(75984))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76304))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -89086,9 +89121,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(75976))))
+		t0 := int32(load32(mem, uint32(v2+i32(76296))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(75980))))
+			t2 := int32(load32(mem, uint32(v2+i32(76300))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -89096,7 +89131,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(77408))))
+			t5 := int32(load32(mem, uint32(v2+i32(77728))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -89109,13 +89144,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(75980))))
+		t1 := int32(load32(mem, uint32(v2+i32(76300))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(75984))))
-	t9 := m._memcmp(v1+v2, v2+i32(77408), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76304))))
+	t9 := m._memcmp(v1+v2, v2+i32(77728), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -89127,9 +89162,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(75980))))
+	t1 := int32(load32(mem, uint32(v0+i32(76300))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(75984))))
+	t2 := int32(load32(mem, uint32(v0+i32(76304))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -89145,7 +89180,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(69082), i32(2))
+		t4 := m._strncmp(v1, i32(69392), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -89157,7 +89192,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(75968)
+	v2 = i32(76288)
 	v3 = i32(0)
 l1:
 	{
@@ -89173,7 +89208,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(69082), i32(2))
+			t5 := m._strncmp(v4, i32(69392), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -89228,7 +89263,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(47181), v4)
+				t3 := m._sprintf(v0, i32(47450), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -89281,13 +89316,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(77600), v6, i32(17))
+		t2 := m._memchr(i32(77920), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(77600) < i32(0) {
+		if v7-i32(77920) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -89295,23 +89330,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(77600), v7, i32(17))
+		t4 := m._memchr(i32(77920), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(77600)
+		v7 = v7 - i32(77920)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(77600), v6, i32(17))
+		t5 := m._memchr(i32(77920), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(77600)) << 4
+			p7 = (v4 - i32(77920)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -89335,13 +89370,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(26444)
+	v1 = i32(26681)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(77732))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78052))))
 		v1 = t0
 	}
 l0:
@@ -89349,13 +89384,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(35612)
+	v1 = i32(35849)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(77664))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(77984))))
 		v1 = t0
 	}
 l0:
@@ -89363,12 +89398,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(35612)
+	v1 = i32(35849)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(77632))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(77952))))
 		v1 = t0
 	}
 l0:
@@ -89396,19 +89431,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(26444)
+	v3 = i32(26681)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(77732))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(78052))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(31894), v2)
+	t2 := m._rlk_error(v0, v1, i32(32131), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -89421,14 +89456,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(81460)
+	return i32(81780)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81456))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81776))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -89437,24 +89472,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(83536)))+137])
+	t1 := int32(mem[uint64(uint32(i32(83856)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(168)
 	}
-	store32(mem, uint64(uint32(i32(83536)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(83536)))+138])
+	store32(mem, uint64(uint32(i32(83856)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(83856)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(169)
 	}
-	store32(mem, uint64(uint32(i32(83536)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(83536)))+136])
+	store32(mem, uint64(uint32(i32(83856)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(83856)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(170)
 	}
-	store32(mem, uint64(uint32(i32(83536)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(83856)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -89463,15 +89498,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(83536)))+139])
-			t9 := m._rlk_client_new(i32(82484), t7, i32(0), i32(0), i32(83536), t8, i32(81456))
+			t8 := int32(mem[uint64(uint32(i32(83856)))+139])
+			t9 := m._rlk_client_new(i32(82804), t7, i32(0), i32(0), i32(83856), t8, i32(81776))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			store32(mem, uint32(t10+i32(60056)), uint32(i32(171)))
 			goto l1
 		}
@@ -89502,20 +89537,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(83536)))+139])
-			t15 := m._rlk_client_new(i32(82484), t13, v2, v3+i32(1), i32(83536), t14, i32(81456))
+			t14 := int32(mem[uint64(uint32(i32(83856)))+139])
+			t15 := m._rlk_client_new(i32(82804), t13, v2, v3+i32(1), i32(83856), t14, i32(81776))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			store32(mem, uint32(t16+i32(60056)), uint32(i32(171)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(81456))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(81776))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -89530,14 +89565,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(83536)))+139])
-			t23 := m._rlk_client_new(i32(82484), t21, v0, v1, i32(83536), t22, i32(81456))
+			t22 := int32(mem[uint64(uint32(i32(83856)))+139])
+			t23 := m._rlk_client_new(i32(82804), t21, v0, v1, i32(83856), t22, i32(81776))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			store32(mem, uint32(t24+i32(60056)), uint32(i32(171)))
 		}
 	l4:
@@ -89588,11 +89623,11 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 	t1 := int32(mem[uint32(t0+i32(60068))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(81460)
+		p2 = i32(81780)
 	}
 	return p2
 }
@@ -89601,7 +89636,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -89618,16 +89653,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 	_ = m._redlock_client_close(t0, i32(172), i32(0))
 }
 func (m *Module) fn922(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 	t1 := m._redlock_client_drain(t0, i32(173), v0)
-	t2 := m._rlk_error_of_status(i32(81456), t1)
+	t2 := m._rlk_error_of_status(i32(81776), t1)
 	return t2
 }
 func (m *Module) fn924(v0, v1, v2, v3 int32) {
@@ -89646,8 +89681,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(174), v2, i32(81456))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(174), v2, i32(81776))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -89678,25 +89713,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(174), v2, i32(81456))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(174), v2, i32(81776))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(81456))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(81776))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(174), v2, i32(81456))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(174), v2, i32(81776))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -89710,7 +89745,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(26045), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(0x66aa), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -89721,7 +89756,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -89735,7 +89770,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -89743,7 +89778,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -89757,7 +89792,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(175), v2)
 			mem = m.memory
 			v0 = t2
@@ -89766,12 +89801,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(81456), i32(-1), i32(22009), v3)
+			t3 := m._rlk_error(i32(81776), i32(-1), i32(22246), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(81456), v0)
+		t4 := m._rlk_error_of_status(i32(81776), v0)
 		v1 = t4
 	}
 l1:
@@ -89803,7 +89838,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(45196))
+		t6 := m._strcmp(v2+i32(16), i32(45465))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -89833,7 +89868,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82484))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -89878,7 +89913,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -89981,7 +90016,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -90007,7 +90042,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+82488))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+82808))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -90042,7 +90077,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -90052,7 +90087,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -90082,7 +90117,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(81456), i32(-2))
+					_ = m._rlk_error_of_status(i32(81776), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -90144,37 +90179,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(83536)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(83856)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(83536)+i32(192))])
+				t12 := int32(mem[uint32(i32(83856)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(83536)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(83856)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(81456), i32(-1), i32(60972), i32(0))
+				t14 := m._rlk_error(i32(81776), i32(-1), i32(61282), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(83536)+i32(184)), uint32(i32(176)))
-			store32(mem, uint32(i32(83536)+i32(180)), uint32(i32(177)))
-			store32(mem, uint32(i32(83536)+i32(200)), uint32(i32(81456)))
-			store32(mem, uint32(i32(83536)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(83536)+i32(232))])
-			t17 := i32(83536) + i32(196)
+			store32(mem, uint32(i32(83856)+i32(184)), uint32(i32(176)))
+			store32(mem, uint32(i32(83856)+i32(180)), uint32(i32(177)))
+			store32(mem, uint32(i32(83856)+i32(200)), uint32(i32(81776)))
+			store32(mem, uint32(i32(83856)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(83856)+i32(232))])
+			t17 := i32(83856) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(178)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(83536)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(83856)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -90192,7 +90227,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(83536)+i32(232))])
+		t21 := int32(mem[uint32(i32(83856)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -90226,7 +90261,7 @@ func (m *Module) fn938(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -90307,7 +90342,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -90355,7 +90390,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -90373,14 +90408,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(81456), v3, i32(31894), v2)
+			t22 := m._rlk_error(i32(81776), v3, i32(32131), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -90474,8 +90509,8 @@ func (m *Module) fn943(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(82488)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82488))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(82808)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82808))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -90484,7 +90519,7 @@ func (m *Module) fn943(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+82488, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+82808, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -90544,7 +90579,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -90578,7 +90613,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -90596,14 +90631,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(81456), v2, i32(31894), v1)
+		t17 := m._rlk_error(i32(81776), v2, i32(32131), v1)
 		v0 = t17
 	}
 l2:
@@ -90698,7 +90733,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(82492)
+	return i32(82812)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -90768,7 +90803,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(82512)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(82832)), uint32(v1))
 l0:
 	return v3
 }
@@ -90827,7 +90862,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(83536)
+		v4 = v3 + i32(83856)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -90836,7 +90871,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(83540)
+		v4 = v3 + i32(83860)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -90845,7 +90880,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(83544)
+		v4 = v3 + i32(83864)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -90854,7 +90889,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(83548)
+		v4 = v3 + i32(83868)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -90883,7 +90918,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(82512))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(82832))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -90913,7 +90948,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82492))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82812))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -90924,14 +90959,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82508))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82828))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+82508, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+82828, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -90951,7 +90986,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82508))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82828))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -90960,9 +90995,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82504))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82824))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+82500))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+82820))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -90981,7 +91016,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82500))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82820))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -91003,7 +91038,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+82496))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+82816))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -91014,7 +91049,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82492))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82812))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -91025,14 +91060,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82508))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82828))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+82508, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+82828, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -91052,7 +91087,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82508))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82828))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -91061,9 +91096,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+82504))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+82824))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+82500))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+82820))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -91091,7 +91126,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(84280)
+		t2 := m.___tls_base + i32(84600)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -91147,7 +91182,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(84280)
+		t10 := m.___tls_base + i32(84600)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -91173,13 +91208,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+36186))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+36423))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+36194))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+36431))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+36202))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+36439))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+36207))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+36444))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -91191,7 +91226,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(84280)
+			t8 := m.___tls_base + i32(84600)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -91240,7 +91275,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(84280)
+		t4 := m.___tls_base + i32(84600)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -91297,12 +91332,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(69308)
+	v1 = i32(69618)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(77808))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(78128))))
 		v1 = t0
 	}
 l0:
@@ -91316,29 +91351,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(83536)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(83536), i32(136))
-	m._redlock_lock_options_init_sized(i32(83680), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+83760, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(83856)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(83856), i32(136))
+	m._redlock_lock_options_init_sized(i32(84000), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+84080, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(40980)
+	v1 = i32(41290)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(77812))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(78132))))
 		switch t0 {
 		case 1:
-			return i32(58382)
+			return i32(58692)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(39086)
+			return i32(39396)
 		case 5:
-			return i32(35882)
+			return i32(36119)
 		default:
-			v1 = i32(38148)
+			v1 = i32(38385)
 			fallthrough
 		case 0:
 			return v1
@@ -91354,7 +91389,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(83536), v1, i32(0), i32(182))
+			t0 := m._rlk_option_parse(v0, i32(83856), v1, i32(0), i32(182))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -91364,23 +91399,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(40980)
+		v3 = i32(41290)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(77812))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(78132))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58382)
+				return i32(58692)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(39086)
+				return i32(39396)
 			case 5:
-				return i32(35882)
+				return i32(36119)
 			default:
-				return i32(38148)
+				return i32(38385)
 			}
 		}
 	l2:
@@ -91388,10 +91423,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+83712, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84032, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(34590)
+			v3 = i32(34827)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -91399,8 +91434,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(77816))))
-		store32(mem, uint32(t4+i32(83536)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(78136))))
+		store32(mem, uint32(t4+i32(83856)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -91440,23 +91475,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(40980)
+		v6 = i32(41290)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(77812))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(78132))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58382)
+				return i32(58692)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(39086)
+				return i32(39396)
 			case 5:
-				return i32(35882)
+				return i32(36119)
 			default:
-				return i32(38148)
+				return i32(38385)
 			}
 		}
 	l0:
@@ -91465,7 +91500,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(77816))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(78136))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -91489,33 +91524,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(35109)
+		v6 = i32(35346)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(40980)
+		v6 = i32(41290)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(77812))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(78132))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58382)
+				return i32(58692)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(39086)
+				return i32(39396)
 			case 5:
-				return i32(35882)
+				return i32(36119)
 			default:
-				return i32(38148)
+				return i32(38385)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(77816))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(77820))))
-		memory_copy(mem, uint32(t11+i32(83536)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(78136))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(78140))))
+		memory_copy(mem, uint32(t11+i32(83856)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -91523,25 +91558,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(40980)
+	v2 = i32(41290)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(77812))))
+		t0 := int32(load32(mem, uint32(v3+i32(78132))))
 		switch t0 {
 		case 1:
-			return i32(58382)
+			return i32(58692)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(35882)
+			return i32(36119)
 		default:
-			return i32(38148)
+			return i32(38385)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(77816))))
-			t3 := t2 + i32(83536)
+			t2 := int32(load32(mem, uint32(v3+i32(78136))))
+			t3 := t2 + i32(83856)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -91555,24 +91590,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(40980)
+	v1 = i32(41290)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(77812))))
+		t0 := int32(load32(mem, uint32(v2+i32(78132))))
 		switch t0 {
 		case 1:
-			return i32(58382)
+			return i32(58692)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(75968)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76288)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(39086)
+			return i32(39396)
 		default:
-			return i32(38148)
+			return i32(38385)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(77816))))
-			mem[uint32(t2+i32(83536))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(78136))))
+			mem[uint32(t2+i32(83856))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -91591,7 +91626,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(28603))
+		t2 := m._rlk_reason_about(v0, i32(28840))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -91618,7 +91653,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(28603))
+		t3 := m._rlk_reason_about(v0, i32(28840))
 		v0 = t3
 	}
 l1:
@@ -91757,7 +91792,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(31894), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(32131), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -91803,7 +91838,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(78452) {
+			if v0 != i32(78772) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -91866,7 +91901,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(78448)))
+	store32(m.memory, uint32(v0), uint32(i32(78768)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -91898,7 +91933,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(65608), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(65918), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -91974,7 +92009,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(154), i32(65), i32(31894), v1)
+		_ = m._snprintf(v0+i32(154), i32(65), i32(32131), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -92017,27 +92052,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+83776))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+84096))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+83780))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84100))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(81296), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(81616), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+83780))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84100))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(83780)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(84100)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+83780))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+84100))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -92045,7 +92080,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+83780, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+84100, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -92069,12 +92104,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+83780))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84100))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
-		m._rlk_timer_stop(t5+i32(376), i32(81296))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
+		m._rlk_timer_stop(t5+i32(376), i32(81616))
 	}
 }
 func (m *Module) fn1032(v0 int32, v1 int64) {
@@ -92083,18 +92118,18 @@ func (m *Module) fn1032(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+83776))
-	store32(mem, uint64(uint32(i32(0)))+83776, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+82484))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+84096))
+	store32(mem, uint64(uint32(i32(0)))+84096, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+83780))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84100))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+83776))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84096))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -92110,7 +92145,7 @@ func (m *Module) fn1032(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+83776))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+84096))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -92174,7 +92209,7 @@ func (m *Module) fn1032(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+83776))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+84096))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -92254,74 +92289,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(346512)
+		v2 = t2 - i32(346832)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+84256))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+84576))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+84268, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+84260, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+84588, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+84580, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+84256, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+84276, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+84228, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84576, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84596, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84548, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+84236, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+84232, uint32(i32(346512)))
-		store32(mem, uint64(uint32(i32(0)))+83800, uint32(i32(346512)))
-		store32(mem, uint64(uint32(i32(0)))+83820, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+83816, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+84556, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+84552, uint32(i32(346832)))
+		store32(mem, uint64(uint32(i32(0)))+84120, uint32(i32(346832)))
+		store32(mem, uint64(uint32(i32(0)))+84140, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+84136, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(83844)
-			v4 = v3 + i32(83832)
+			t4 := v3 + i32(84164)
+			v4 = v3 + i32(84152)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(83824)
+			v5 = v3 + i32(84144)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(83836)), uint32(v5))
-			t6 := v3 + i32(83852)
-			v5 = v3 + i32(83840)
+			store32(mem, uint32(v3+i32(84156)), uint32(v5))
+			t6 := v3 + i32(84172)
+			v5 = v3 + i32(84160)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(83860)
-			v4 = v3 + i32(83848)
+			t7 := v3 + i32(84180)
+			v4 = v3 + i32(84168)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(83856)), uint32(v4))
+			store32(mem, uint32(v3+i32(84176)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(346512)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(346512)) & i32(15)
+		if (i32(346832)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(346832)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(346512) + v3
+		v4 = i32(346832) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+84272))
-		store32(mem, uint64(uint32(i32(0)))+83812, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+83796, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+83808, uint32(v4))
-		store32(mem, uint64(uint32(i32(346512)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+84592))
+		store32(mem, uint64(uint32(i32(0)))+84132, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+84116, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84128, uint32(v4))
+		store32(mem, uint64(uint32(i32(346832)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -92334,7 +92369,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -92364,7 +92399,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(84088))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(84408))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -92448,7 +92483,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(84088))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(84408))))
 						v3 = t77
 					}
 				l29:
@@ -92493,7 +92528,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -92538,7 +92573,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -92552,7 +92587,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -92563,7 +92598,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -92571,7 +92606,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -92590,7 +92625,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(84088))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(84408))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -92647,7 +92682,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -92705,17 +92740,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(83832))))
+								t26 := int32(load32(mem, uint32(v0+i32(84152))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(83824)
+								v0 = v0 + i32(84144)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+83784, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+84104, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -92736,8 +92771,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(83824)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+								v2 = v8<<3 + i32(84144)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 								v4 = t31
 								{
 									{
@@ -92746,7 +92781,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+83784, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+84104, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -92761,25 +92796,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+83804, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+83792, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+84124, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+84112, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(83832))))
+					t14 := int32(load32(mem, uint32(v0+i32(84152))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(83824)
+						v0 = v0 + i32(84144)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+83784, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+84104, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -92796,27 +92831,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+84256))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+84576))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+84264))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+84584))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+84268, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+84260, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+84256, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+84276, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+84228, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+84588, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+84580, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+84576, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+84596, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+84548, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -92829,13 +92864,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+84544))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+84536))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -92847,23 +92882,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+84228])
+									t106 := int32(mem[uint64(uint32(i32(0)))+84548])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(84232)
+												v3 = i32(84552)
 											l51:
 												{
 													{
@@ -92894,7 +92929,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+84260))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+84580))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -92910,12 +92945,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+84544))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+84536))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -92957,7 +92992,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+84264))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+84584))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -92983,23 +93018,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+83796, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+83808, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+84116, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84128, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -93008,8 +93043,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+83792, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+83804, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+84112, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84124, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -93018,8 +93053,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+83804, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+83792, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+84124, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+84112, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -93030,8 +93065,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
-				store32(mem, uint64(uint32(i32(0)))+84228, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+84548))
+				store32(mem, uint64(uint32(i32(0)))+84548, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -93058,24 +93093,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+84536))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+84216, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84536, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+84540))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+84220, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+84540, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -93085,33 +93120,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+83800, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84120, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+84236, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+84232, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+83816, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+84256))
-					store32(mem, uint64(uint32(i32(0)))+83820, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+84244, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+84556, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+84552, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84136, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+84576))
+					store32(mem, uint64(uint32(i32(0)))+84140, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+84564, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(83844)
-						v4 = v3 + i32(83832)
+						t136 := v3 + i32(84164)
+						v4 = v3 + i32(84152)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(83824)
+						v5 = v3 + i32(84144)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(83836)), uint32(v5))
-						t138 := v3 + i32(83852)
-						v5 = v3 + i32(83840)
+						store32(mem, uint32(v3+i32(84156)), uint32(v5))
+						t138 := v3 + i32(84172)
+						v5 = v3 + i32(84160)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(83860)
-						v4 = v3 + i32(83848)
+						t139 := v3 + i32(84180)
+						v4 = v3 + i32(84168)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(83856)), uint32(v4))
+						store32(mem, uint32(v3+i32(84176)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -93128,14 +93163,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+84272))
-					store32(mem, uint64(uint32(i32(0)))+83812, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+83796, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+83808, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+84592))
+					store32(mem, uint64(uint32(i32(0)))+84132, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+84116, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+84128, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(84232)
+				v3 = i32(84552)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -93162,16 +93197,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+84272))
-						store32(mem, uint64(uint32(i32(0)))+83812, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+83796, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+83808, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+84592))
+						store32(mem, uint64(uint32(i32(0)))+84132, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+84116, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84128, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -93185,18 +93220,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+83800, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+84120, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(84232)
+			v3 = i32(84552)
 			{
 				{
 				l73:
@@ -93236,7 +93271,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -93254,7 +93289,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(83824)
+												v0 = v8<<3 + i32(84144)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -93273,8 +93308,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-													store32(mem, uint64(uint32(i32(0)))+83784, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+													store32(mem, uint64(uint32(i32(0)))+84104, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -93342,7 +93377,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(84088)
+													v3 = v4<<2 + i32(84408)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -93351,8 +93386,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-													store32(mem, uint64(uint32(i32(0)))+83788, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+													store32(mem, uint64(uint32(i32(0)))+84108, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -93417,9 +93452,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(84088)
+										v4 = v3<<2 + i32(84408)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -93455,7 +93490,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+83788, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+84108, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -93463,17 +93498,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(83824)
+									v3 = v4<<3 + i32(84144)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+83784, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+84104, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -93488,25 +93523,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+83804, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+								store32(mem, uint64(uint32(i32(0)))+84124, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+83792, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+84112, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+83808, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+							store32(mem, uint64(uint32(i32(0)))+84128, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+83796, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+84116, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(84232)
+				v3 = i32(84552)
 			l78:
 				{
 					{
@@ -93543,18 +93578,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+84272))
-							store32(mem, uint64(uint32(i32(0)))+83812, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+83796, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+83808, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+84240))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+84592))
+							store32(mem, uint64(uint32(i32(0)))+84132, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+84116, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+84128, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+84560))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+84232))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+84552))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+84240, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+84236, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+84232, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+84244, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+84560, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+84556, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+84552, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+84564, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -93595,9 +93630,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(84088)
+								v5 = v3<<2 + i32(84408)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -93633,7 +93668,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+83788, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+84108, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -93641,17 +93676,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(83824)
+							v3 = v5<<3 + i32(84144)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+83784, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+84104, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -93694,26 +93729,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+83796, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+83808, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+84116, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84128, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -93725,7 +93760,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(84088)
+				v3 = v5<<2 + i32(84408)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -93735,7 +93770,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+83788, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+84108, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -93793,17 +93828,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(83824)
+		v3 = v4<<3 + i32(84144)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+83784, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+84104, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -93838,7 +93873,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(84088)
+		v5 = v3<<2 + i32(84408)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -93846,7 +93881,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+83788, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+84108, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -93904,7 +93939,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(84088)
+				v3 = v5<<2 + i32(84408)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -93913,7 +93948,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+83788, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+84108, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -93971,15 +94006,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(83824)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+		v2 = v8<<3 + i32(84144)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+83784, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+84104, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -93993,8 +94028,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+83804, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+83792, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+84124, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+84112, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -94028,7 +94063,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -94036,7 +94071,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -94044,7 +94079,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+83792, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84112, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -94114,7 +94149,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(84088)
+								v2 = v4<<2 + i32(84408)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -94123,8 +94158,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-								store32(mem, uint64(uint32(i32(0)))+83788, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+								store32(mem, uint64(uint32(i32(0)))+84108, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -94164,7 +94199,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(83824)
+					v6 = v5<<3 + i32(84144)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -94183,8 +94218,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-						store32(mem, uint64(uint32(i32(0)))+83784, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+						store32(mem, uint64(uint32(i32(0)))+84104, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -94203,9 +94238,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -94217,7 +94252,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(83824)
+							v6 = v5<<3 + i32(84144)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -94236,8 +94271,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-								store32(mem, uint64(uint32(i32(0)))+83784, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+								store32(mem, uint64(uint32(i32(0)))+84104, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -94250,7 +94285,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -94305,7 +94340,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(84088)
+								v2 = v4<<2 + i32(84408)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -94314,8 +94349,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-								store32(mem, uint64(uint32(i32(0)))+83788, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+								store32(mem, uint64(uint32(i32(0)))+84108, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -94353,32 +94388,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+83792, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84112, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+83804, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+				store32(mem, uint64(uint32(i32(0)))+84124, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+83792, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+84112, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+83808, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+			store32(mem, uint64(uint32(i32(0)))+84128, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+83796, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+84116, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+83792, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+83804, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84112, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84124, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -94390,17 +94425,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(83824)
+		v0 = v2<<3 + i32(84144)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+83784, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+84104, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -94435,10 +94470,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(84088)
+		v4 = v2<<2 + i32(84408)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -94446,7 +94481,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+83788, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+84108, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -94492,13 +94527,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+83816))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+84136))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+83816, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+84136, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -94560,9 +94595,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -94583,7 +94618,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(83824)
+													v8 = v11<<3 + i32(84144)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -94602,8 +94637,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-														store32(mem, uint64(uint32(i32(0)))+83784, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+														store32(mem, uint64(uint32(i32(0)))+84104, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -94616,7 +94651,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -94671,7 +94706,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(84088)
+														v1 = v5<<2 + i32(84408)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -94680,8 +94715,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-														store32(mem, uint64(uint32(i32(0)))+83788, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+														store32(mem, uint64(uint32(i32(0)))+84108, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -94736,7 +94771,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -94765,20 +94800,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+83804, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+83792, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+84124, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+84112, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+83808, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+84128, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+83796, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+84116, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -94802,7 +94837,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+84264))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+84584))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -94840,7 +94875,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -94865,7 +94900,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -94874,7 +94909,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+83792, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+84112, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -94889,7 +94924,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -94944,7 +94979,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(84088)
+								v3 = v4<<2 + i32(84408)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -94953,8 +94988,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-								store32(mem, uint64(uint32(i32(0)))+83788, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+								store32(mem, uint64(uint32(i32(0)))+84108, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -94994,7 +95029,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(83824)
+					v6 = v5<<3 + i32(84144)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -95005,8 +95040,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-					store32(mem, uint64(uint32(i32(0)))+83784, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+					store32(mem, uint64(uint32(i32(0)))+84104, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -95028,9 +95063,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+83808))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+84128))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -95042,7 +95077,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(83824)
+								v6 = v5<<3 + i32(84144)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -95061,8 +95096,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
-									store32(mem, uint64(uint32(i32(0)))+83784, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
+									store32(mem, uint64(uint32(i32(0)))+84104, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -95075,7 +95110,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+83800))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84120))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -95130,7 +95165,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(84088)
+									v3 = v4<<2 + i32(84408)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -95139,8 +95174,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
-									store32(mem, uint64(uint32(i32(0)))+83788, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
+									store32(mem, uint64(uint32(i32(0)))+84108, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -95178,32 +95213,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+83792, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+84112, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+83804, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+83792))
+					store32(mem, uint64(uint32(i32(0)))+84124, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+84112))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+83792, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+84112, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+83808, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+83796))
+				store32(mem, uint64(uint32(i32(0)))+84128, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+84116))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+83796, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+84116, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+83804))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+84124))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+83792, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+83804, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+84112, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+84124, uint32(i32(0)))
 				return
 			}
 		}
@@ -95216,17 +95251,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(83824)
+		v1 = v3<<3 + i32(84144)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+83784))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+84104))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+83784, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+84104, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -95261,9 +95296,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(84088)
+		v4 = v3<<2 + i32(84408)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+83788))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+84108))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -95271,7 +95306,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+83788, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+84108, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -95337,7 +95372,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -95353,7 +95388,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -95374,7 +95409,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -95430,7 +95465,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(78460))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(78780))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -95451,7 +95486,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -95477,13 +95512,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+84284))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+84604))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+84292))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+84612))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+84288))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+84608))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -95503,8 +95538,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+84292, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+84288, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84612, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84608, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -95540,10 +95575,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+84284))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+84604))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+84284, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+84288))
+				store32(mem, uint64(uint32(i32(0)))+84604, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+84608))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -95561,15 +95596,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84284))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84604))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84292))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84612))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84288))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84608))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -95652,12 +95687,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84284))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84604))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+84288))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+84608))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -95741,7 +95776,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(0xebbb)
+			p12 := i32(60657)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -95750,7 +95785,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -95827,7 +95862,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -95850,7 +95885,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -95869,7 +95904,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -95890,13 +95925,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(84296), i32(84300), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(84616), i32(84620), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84300))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(84296), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84620))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(84616), t2)
 		v4 = t3
 	}
 l1:
@@ -95905,10 +95940,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84296))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84616))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -95926,13 +95961,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(84296), i32(84300), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(84616), i32(84620), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84300))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(84296), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84620))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(84616), t2)
 		v3 = t3
 	}
 l1:
@@ -95941,10 +95976,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84296))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84616))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -96009,7 +96044,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81328))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81648))
 	if t0 != i32(-1) {
 		return
 	}
@@ -96031,7 +96066,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+81328, uint32(i32(84304)))
+			store32(m.memory, uint64(uint32(i32(0)))+81648, uint32(i32(84624)))
 			goto l2
 		}
 	l1:
@@ -96068,43 +96103,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+81328, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+81648, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81328))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81648))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+81328, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+81648, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81328))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81648))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84332))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84652))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(84308)
-		store32(mem, uint64(uint32(i32(0)))+84332, uint32(i32(84308)))
+		v1 = i32(84628)
+		store32(mem, uint64(uint32(i32(0)))+84652, uint32(i32(84628)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(80048))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(80368))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(78488), t3)
+	t4 := ___lctrans(t2+i32(78808), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -96315,7 +96350,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -96741,9 +96776,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+81328))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+81648))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+81328, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+81648, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -96783,7 +96818,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+81328))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+81648))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -96924,22 +96959,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84336))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84656))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84336))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84656))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+81448))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+81768))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+81448))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+81768))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -97254,7 +97289,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -97264,14 +97299,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+84280, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+84600, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -97306,7 +97341,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -97327,7 +97362,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -97355,7 +97390,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -97365,7 +97400,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -97495,7 +97530,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -97505,7 +97540,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -97621,13 +97656,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(46553), v3, i32(4))
+			t2 := m._memchr(i32(46822), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -97726,7 +97761,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(46553), t0, i32(4))
+		t1 := m._memchr(i32(46822), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -97747,12 +97782,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(84340)
+	return i32(84660)
 }
 func ___ofl_unlock() {
 }
@@ -98585,7 +98620,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(80143))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(80463))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -98664,7 +98699,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(21920)
+											v38 = i32(22157)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -98672,13 +98707,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(21923)
+											v38 = i32(22160)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(21921)
+											p123 := i32(22158)
 											if v36 != 0 {
-												p123 = i32(21926)
+												p123 = i32(22163)
 											}
 											v38 = p123
 											var p124 int32
@@ -99516,7 +99551,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(0xebbb), i32(1), v0)
+															_ = m.___fwritex(i32(60657), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -99687,7 +99722,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(0xebbb), i32(1), v0)
+															_ = m.___fwritex(i32(60657), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -99845,13 +99880,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(49391)
+												p137 := i32(49660)
 												if v20 != 0 {
-													p137 = i32(36504)
+													p137 = i32(36741)
 												}
-												p138 := i32(51179)
+												p138 := i32(51448)
 												if v20 != 0 {
-													p138 = i32(38263)
+													p138 = i32(38500)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -99929,13 +99964,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(21910)
+										v32 = i32(22147)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+84280))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+84600))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -99946,7 +99981,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(21910)
+										v32 = i32(22147)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -99995,7 +100030,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(21910)
+										v32 = i32(22147)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -100005,7 +100040,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(80672))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(80992))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -100020,7 +100055,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(21910)
+												v32 = v31>>4 + i32(22147)
 												v23 = i32(2)
 												goto l71
 											}
@@ -100053,7 +100088,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(21910)
+										v32 = i32(22147)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -100076,7 +100111,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(21910)
+											v32 = i32(22147)
 											goto l62
 										}
 									l75:
@@ -100084,13 +100119,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(21911)
+										v32 = i32(22148)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(21910)
+										p68 := i32(22147)
 										if v23 != 0 {
-											p68 = i32(21912)
+											p68 = i32(22149)
 										}
 										v32 = p68
 									}
@@ -100191,7 +100226,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(60965)
+							p87 := i32(61275)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -100209,7 +100244,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(21910)
+						v32 = i32(22147)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -100407,7 +100442,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(21910)
+			v32 = i32(22147)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -100634,7 +100669,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -100745,7 +100780,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(80672))])
+			t364 := int32(mem[uint32(v21+i32(80992))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -101010,7 +101045,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -101217,7 +101252,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(69163), i32(81336))
+	_ = m._fputs(i32(69473), i32(81656))
 	_abort()
 	panic("unreachable")
 }
@@ -101252,7 +101287,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -101547,7 +101582,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(80689))])
+						t18 := int32(mem[uint32(v5+i32(81009))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -101583,7 +101618,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(80689))])
+					t23 := int32(mem[uint32(v5+i32(81009))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -101599,7 +101634,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -101688,7 +101723,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -101703,7 +101738,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(80689))])
+					t35 := int32(mem[uint32(v5+i32(81009))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -101733,7 +101768,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(80689))])
+						t41 := int32(mem[uint32(v5+i32(81009))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -101779,7 +101814,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(80689))])
+					t48 := int32(mem[uint32(v5+i32(81009))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -101794,11 +101829,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(80945))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(81265))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(80689))])
+					t52 := int32(mem[uint32(v5+i32(81009))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -101828,7 +101863,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(80689))])
+						t58 := int32(mem[uint32(v5+i32(81009))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -101874,7 +101909,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(80689))])
+					t64 := int32(mem[uint32(v5+i32(81009))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -101886,7 +101921,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(80689))])
+			t66 := int32(mem[uint32(v5+i32(81009))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -101911,12 +101946,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(80689))])
+				t71 := int32(mem[uint32(v5+i32(81009))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -101943,14 +101978,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -102168,7 +102203,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -102476,7 +102511,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -102795,7 +102830,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -102833,14 +102868,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -102909,12 +102944,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(80920))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(81240))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(80960))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(81280))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -102962,7 +102997,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(80960))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(81280))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -103362,7 +103397,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -103653,7 +103688,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -103733,14 +103768,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -105017,7 +105052,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1119() {
-	_ = m._fputs(i32(69163), i32(81336))
+	_ = m._fputs(i32(69473), i32(81656))
 	_abort()
 	panic("unreachable")
 }
@@ -107716,7 +107751,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(84352)
+	p1 := i32(84672)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -107765,7 +107800,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84308))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84628))
 				if t6 != 0 {
 					goto l6
 				}
@@ -107777,7 +107812,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(80992))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(81312))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -107817,7 +107852,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -107851,7 +107886,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84308))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84628))
 		if t0 != 0 {
 			goto l2
 		}
@@ -107859,7 +107894,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -107891,7 +107926,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+84280, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+84600, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -108356,4 +108391,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or was_epoch ~= epoch then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif ARGV[4] ~= '' then\n  if not is_this_server(ARGV[4], epoch) then\n    return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\n  end\n  epoch = '0'\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then redis.call('SET', KEYS[1], text) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait for the startup delay. This happens when a group is first used and after each failover or restart, because a former master may have granted locks. To shorten it, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00f2db88b10638b0e613258ecedd702f604916fd3e\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00cluster-3\x00query: voters must be 1 or 3\x00fb139420da957a0046098b4ed9af47313854d542\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x98\x92\x00\x00\x01\x00\x00\x00\xf3S\x00\x009\x00\x00\x00\x11v\x00\x00:\x00\x00\x00&\r\x01\x00;\x00\x00\x00/\xb1\x00\x00<\x00\x00\x00\xfe\xa3\x00\x00=\x00\x00\x00\x05\x8e\x00\x00>\x00\x00\x00\xedf\x00\x001\x00\x00\x00I\x95\x00\x002\x00\x00\x00\x80\x90\x00\x00!\x00\x00\x00\x1ap\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\xe9\f\x01\x00\x19\x00\x00\x00\xa9\xc0\x00\x00\x1b\x00\x00\x00I\xb2\x00\x00$\x00\x00\x00ڃ\x00\x00%\x00\x00\x00\xd2g\x00\x00&\x00\x00\x00Ȅ\x00\x006\x00\x00\x00(\xa4\x00\x007\x00\x00\x00\x16\x8e\x00\x004\x00\x00\x00 \x8e\x00\x003\x00\x00\x00\xf4\x8d\x00\x005\x00\x00\x00\a\xb6\x00\x00\x1e\x00\x00\x004\x86\x00\x00 \x00\x00\x00\xced\x00\x00\"\x00\x00\x00߄\x00\x00#\x00\x00\x00\xc2R\x00\x00\n\x00\x00\x00\x8b\x95\x00\x00\a\x00\x00\x002Y\x00\x00\v\x00\x00\x00\xe5\xd5\x00\x00\f\x00\x00\x00ӗ\x00\x00\r\x00\x00\x00\xa1\x97\x00\x00\r\x00\x00\x00\xca\xd1\x00\x00\x0e\x00\x00\x00\xf0|\x00\x00\x0e\x00\x00\x00\xdc\xd0\x00\x00\x0f\x00\x00\x00\xef\xb0\x00\x00\x0f\x00\x00\x00\xdeR\x00\x008\x00\x00\x00ɂ\x00\x00\t\x00\x00\x00Dd\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xf0\xae\x00\x00\x02\x00\x00\x00ݮ\x00\x00\x02\x00\x00\x00\x8c\xa3\x00\x00\x03\x00\x00\x00\xe0\xb1\x00\x00\x04\x00\x00\x00E\xa4\x00\x00\x05\x00\x00\x00\fX\x00\x00\x05\x00\x00\x00\xb0r\x00\x00\x06\x00\x00\x00:\xb0\x00\x00\x10\x00\x00\x00\x1f\xae\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x89Y\x00\x00\x01\x00\x00\x00\xfc\x90\x00\x00\xab\\\x00\x00\x00\x00\x00\x00}c\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb1\x90\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x89b\x00\x00*\x98\x00\x00\x00\x00\x00\x00_\xae\x00\x00\xdc\xc1\x00\x00\x00\x00\x00\x00\xb1\x96\x00\x00\x97\xc3\x00\x00\x00\x00\x00\x00\x03\xaf\x00\x00\x14\xc2\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\xe0\xa0\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x006\x91\x00\x00i\x86\x00\x00`\xe8\x00\x00\b\x00\x00\x00\x01\x92\x00\x00i\x86\x00\x00\t\xeb\x00\x00\x10\x00\x00\x00\x9d\x91\x00\x00i\x86\x00\x00\xbe\xe8\x00\x00\x18\x00\x00\x00\"\x91\x00\x00i\x86\x00\x00\xdf\xe9\x00\x00 \x00\x00\x00\xe9\x91\x00\x00i\x86\x00\x00c\xe9\x00\x00(\x00\x00\x00\x89\x91\x00\x00i\x86\x00\x00\xfe\xe9\x00\x000\x00\x00\x00r\x91\x00\x00i\x86\x00\x00\xfb\xe7\x00\x008\x00\x00\x00\x1bd\x00\x00j\xa4\x00\x00\x95\xe8\x00\x00@\x00\x00\x00Vj\x00\x00j\xa4\x00\x00\xb7\xea\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\x00\x00\x005\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00B\x00\x00\x00C\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00`\x18\x01\x00.\x00\x00\x00\x00\x00\x00\x00W\x00\x00\x00X\x00\x00\x00`\x00\x00\x00a\x00\x00\x00b\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffk\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \xab\x00\x00\\\xc0\x00\x00HU\x00\x00SU\x00\x00\xc5\t\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00]\xbe\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x14\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x000\x0f\x00\x00m\x00\x00\x00n\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00\x00\x10\x00\x00Y\x1a\x00\x00N\x1a\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x87\xbe\x00\x00\x15\x00\x00\x00V\xc6\x00\x00\x17\x00\x00\x00\xbd\xc1\x00\x00\x19\x00\x00\x00/\xc6\x00\x00\x19\x00\x00\x00>\xb8\x00\x00\x1f\x00\x00\x00\xdb\xc0\x00\x00\x1f\x00\x00\x00\xc7\xc7\x00\x00'\x00\x00\x00\xe3\xc7\x00\x00)\x00\x00\x00\xc4\xc1\x00\x00*\x00\x00\x00f\xbf\x00\x00+\x00\x00\x00A\xbe\x00\x00/\x00\x00\x008\xcf\x00\x000\x00\x00\x00G\xc6\x00\x00-\x00\x00\x00\xe6\xc0\x00\x00-\x00\x00\x00\xcf\xc0\x00\x00-\x00\x00\x00\xef\xc7\x00\x00,\x00\x00\x00$\xab\x00\x00\x1c\x00\x00\x00\x82\xa6\x00\x00\x13\x00\x00\x008j\x00\x00\x14\x00\x00\x00:\xa8\x00\x00\x16\x00\x00\x00\xbbd\x00\x00\x18\x00\x00\x00%\xa8\x00\x00\x18\x00\x00\x00\r\x95\x00\x00(\x00\x00\x00N\xa6\x00\x00.\x00\x00\x00\xaa\xa4\x00\x00\x1d\x00\x00\x00\xd4S\x00\x000\x00\x00\x00+\x8b\x00\x00-\x00\x00\x00]\xa6\x00\x00-\x00\x00\x00\x1c\xa6\x00\x00-\x00\x00\x00\xd1|\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00Ί\x00\x00Ί\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00I\x99\x00\x00R\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00Ί\x00\x00Ί\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x004e\x00\x00D\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6d\x00\x00D\x90\x00\x00R\x99\x00\x00\x00\x00\x00\x00\xb6d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00Ί\x00\x00Ί\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6d\x00\x00<\x90\x00\x00I\x99\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00\xa2\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00D\x90\x00\x00@U\x00\x00V\xb2\x00\x00R\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86\x92\x00\x00\x00\x00\x00\x004e\x00\x00D\x90\x00\x00\x00\x00\x00\x00@U\x00\x00\x00\x00\x00\x00D\x90\x00\x00R\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xadd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00I\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00D\x90\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00/\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8e\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00V\xb2\x00\x007\x99\x00\x00\xb6d\x00\x00\xa2\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17g\x00\x00\x17g\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00/\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\x99\x00\x00V\xb2\x00\x00\x00\x00\x00\x00\xa2\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17g\x00\x00\x17g\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x007\x99\x00\x00\x8e\x8f\x00\x004e\x00\x00\x00\x00\x00\x00\xa2\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17g\x00\x00\x17g\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\x90\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00R\x8e\x00\x00\x9c\x8e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00ڠ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x85\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9b\x9a\x00\x00\x8a\xd4\x00\x00\x10\x1d\x01\x00\x18\x00\x00\x00>\xd6\x00\x00\xf0\xa7\x00\x00p\x1d\x01\x00\x0e\x00\x00\x00\xe1'\x00\x00\xe3\xd4\x00\x00\xa8\x1d\x01\x00!\x00\x00\x00d\x1a\x00\x00س\x00\x00,\x1e\x01\x00\n\x00\x00\x00\x020\x00\x00\xaf\xb3\x00\x00T\x1e\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00ǧ\x00\x00\x8c\x1e\x01\x00\x02\x00\x00\x00\n\x10\x00\x00\xb9\xd3\x00\x00\x94\x1e\x01\x00\r\x00\x00\x00\xff\x00\x01\x00a\xd4\x00\x00\xc8\x1e\x01\x00\x1e\x00\x00\x00=\n\x00\x00J\xd3\x00\x00@\x1f\x01\x00\x1d\x00\x00\x00z&\x00\x00\xb1\xb4\x00\x00\xb4\x1f\x01\x00\b\x00\x00\x00\xfd\x1c\x00\x008\xd4\x00\x00\xd4\x1f\x01\x00\v\x00\x00\x00\xef\xd8\x00\x00\xe2\xd3\x00\x00\x00 \x01\x00\n\x00\x00\x00\x13}\x00\x00\xfe\xd5\x00\x00( \x01\x00\x19\x00\x00\x00\xb9\x1e\x00\x003\xd5\x00\x00\x8c \x01\x00(\x00\x00\x008\xda\x00\x00\x0f\xd4\x00\x00,!\x01\x00\x11\x00\x00\x00\xb2\xdd\x00\x00\x86\xb3\x00\x00p!\x01\x00\"\x00\x00\x00\x15\xa9\x00\x00\t\xdd\x00\x00\xf8!\x01\x00\x05\x00\x00\x00M\xef\x00\x00\xb0\xb5\x00\x00\f\"\x01\x00\x0e\x00\x00\x00\xa9\x17\x00\x00\x90\xd3\x00\x00D\"\x01\x00\v\x00\x00\x00\xde\x12\x00\x00\x9e\xa7\x00\x00p\"\x01\x00\x1d\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00)\xe7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00P\xe5\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x14\xe5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\xe5\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x1e\xe5\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xcd\xe7\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xba\xe7\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xa9\xe7\x00\x00\x00\x00\x00\x00\x02\x00\x00\x002\xe7\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xff\x85\x00\x00\xf0\xd5\x00\x00\f\xd5\x00\x00\x00\x00\x00\x00\xbc\x0e\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xa7\x00\x00\x00\x00\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\x92\x00\x00\xbc\x0e\x01\x00\x00\x00\x00\x00w\x90\x00\x00\xf3\xad\x00\x00\x00\x00\x00\x00w\x90\x00\x00X\x86\x00\x00\x01\x00\x00\x00w\x90\x00\x00\xfe\xa0\x00\x00\x01\x00\x00\x00w\x90\x00\x00\x06p\x00\x00\x01\x00\x00\x00\xff\x85\x00\x00\xa9u\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xb8o\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb3|\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xad\xb4\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x0e\xa9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00:\x90\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00Í\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xf7\x96\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00+\x94\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xb5|\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00^\xb4\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x004U\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x90'\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x95'\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00F\xc4\x00\x00\x82\xc4\x00\x00$\x8f\x00\x00A\xa0\x00\x00\xa5\x8e\x00\x00+\x85\x00\x00\xb9b\x00\x00\xf2b\x00\x00[\x99\x00\x00FY\x00\x00\xc6o\x00\x00xS\x00\x00\xbcW\x00\x00\xb4\xd0\x00\x00\xf1\x97\x00\x00{\xa0\x00\x00̌\x00\x00\xc3\xc3\x00\x00\xa0m\x00\x00\x00\xa2\x00\x00<\xa2\x00\x00\xe7\xb8\x00\x00\xe2\xc4\x00\x00\x82\xbf\x00\x00#\t\x01\x00s\x87\x00\x00\x96c\x00\x00\x04\xc5\x00\x00x\xc5\x00\x00g\xc5\x00\x00\\\xb2\x00\x00\x1a\xad\x00\x00$S\x00\x00k\x89\x00\x00\xbel\x00\x00\xad/\x00\x00\x7f\x85\x00\x00ݵ\x00\x00\xeb\x84\x00\x00-\x94\x00\x00\xbb.\x00\x00%\xe4\x00\x00\x00\x00\x00\x004\xab\x00\x00\xb9\xc4\x00\x00l\xab\x00\x00l\xab\x00\x00l\xab\x00\x00l\xab\x00\x005^\x00\x00\x92_\x00\x00`i\x00\x00\x0ea\x00\x00eh\x00\x00\x8b\x82\x00\x00\x86\xac\x00\x00Mm\x00\x00\xfc\x83\x00\x00\x8f\x87\x00\x00\x03\n\x01\x00\xd7\\\x00\x00\x00\x00\x00\x00\xf9e\x00\x00\x04f\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\xa1\x00\x00\x14\xb6\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x84\xa1\x00\x00\x80Y\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\xa1\x00\x00pS\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x92\xa1\x00\x00\xe2\xa1\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8bn\x00\x00V\x90\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x9b\xdd\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8fn\x00\x00Z\x90\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00zn\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ln\x00\x00\xfcV\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xa0\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x91\x98\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00o\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x83\xdd\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\\\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xec\xd2\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xf9m\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\nn\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00in\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x17n\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x009n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00*\xd6\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\rd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00*\xd6\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^U\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ϩ\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x91\x96\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xba\x8d\x00\x00\x87\x95\x00\x00\xf6\xa3\x00\x00\x00\x00\x00\x00\xe2\xa3\x00\x00\x8a\n\x01\x00%\xa5\x00\x005\xa5\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$q\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95l\x00\x00\xadl\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02Z\x00\x00#\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x98\x00\x00X\n\x01\x00\xb8\x93\x00\x00\xb8\x93\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00n\x96\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00i\x90\x00\x00#\x98\x00\x00\x06\x99\x00\x00\x00\x00\x00\x00\xed\x98\x00\x00m\n\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x96|\x00\x00\x8d\x92\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ˊ\x00\x00Qp\x00\x00\xb6\x98\x00\x00\u0095\x00\x00\x87\x95\x00\x00\xba\x8d\x00\x00\xfb\xe4\x00\x00\a\xdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00 \x9a\x00\x00ծ\x00\x00߭\x00\x00Δ\x00\x00\xda|\x00\x00`W\x00\x00E\xa4\x00\x00\x93\xad\x00\x00\x82\xc7\x00\x00t\xcf\x00\x00\xcd\xcf\x00\x00\x99\xcf\x00\x00-\xb8\x00\x00>\xcf\x00\x00S\xcf\x00\x00\x87\xcf\x00\x00f\xb8\x00\x00c\xcf\x00\x00T\xb8\x00\x00\xf3\xc0\x00\x00*\xcf\x00\x00\x1f\xb8\x00\x00\xc8\xc1\x00\x003\xc6\x00\x00K\xc6\x00\x00%\xc2\x00\x00\xa0\x00\x01\x00\xddv\x00\x00X\x00\x01\x00Z\x8e\x00\x00,l\x00\x00\x9f\xaf\x00\x00\x11\xb1\x00\x00\xbc\x98\x00\x00$W\x00\x006W\x00\x00\f\x97\x00\x00\v\x88\x00\x00\x03T\x00\x00\x00/\x00\x00hZ\x00\x00\x83\x92\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\rg\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00أ\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xbc\xa3\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xb1\xa3\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00ȣ\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00^\x90\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00Z\x90\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x18W\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00X\xa1\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x91\x98\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00y\x8f\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00U\\\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00ލ\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00gU\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xe7\x8d\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00pU\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\tW\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00*d\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00}U\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00Ϩ\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xbc\xa5\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x003q\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x007m\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xb8\x93\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xc2o\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\x1dp\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\x8c\xa7\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00\x13\x8f\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00yb\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00Z\x90\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00m\x92\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\x8b\xad\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xb3U\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00Ȧ\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\x91\x8e\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\x94\xb0\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\xe4\xad\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00~b\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00Nj\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xa3\x94\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\x00\x00\x00\xb9\x00\x00\x00\x80I\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8=\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\nlocal function slot_has_stayed()\n  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif in_cluster and not is_this_server(ARGV[4], epoch) then\n  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then\n  redis.call('SET', KEYS[1], text)\n  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\nend\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nredis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait for the startup delay. This happens when a group is first used and after each failover or restart, because a former master may have granted locks. To shorten it, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00b5456dd4ff5e9b48c52af078a78df512ec991803\x00cluster-3\x00query: voters must be 1 or 3\x00fb139420da957a0046098b4ed9af47313854d542\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x005a8e27d9def308de987549c405743aae76f44641\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x85\x93\x00\x00\x01\x00\x00\x00\xe0T\x00\x009\x00\x00\x00\xfev\x00\x00:\x00\x00\x00\\\x0e\x01\x00;\x00\x00\x00<\xb2\x00\x00<\x00\x00\x004\xa5\x00\x00=\x00\x00\x00\xf2\x8e\x00\x00>\x00\x00\x00\xdag\x00\x001\x00\x00\x006\x96\x00\x002\x00\x00\x00m\x91\x00\x00!\x00\x00\x00\aq\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x1f\x0e\x01\x00\x19\x00\x00\x00\xb6\xc1\x00\x00\x1b\x00\x00\x00V\xb3\x00\x00$\x00\x00\x00Ǆ\x00\x00%\x00\x00\x00\xbfh\x00\x00&\x00\x00\x00\xb5\x85\x00\x006\x00\x00\x00^\xa5\x00\x007\x00\x00\x00\x03\x8f\x00\x004\x00\x00\x00\r\x8f\x00\x003\x00\x00\x00\xe1\x8e\x00\x005\x00\x00\x00\x14\xb7\x00\x00\x1e\x00\x00\x00!\x87\x00\x00 \x00\x00\x00\xbbe\x00\x00\"\x00\x00\x00̅\x00\x00#\x00\x00\x00\xafS\x00\x00\n\x00\x00\x00\xc1\x96\x00\x00\a\x00\x00\x00\x1fZ\x00\x00\v\x00\x00\x00\xf2\xd6\x00\x00\f\x00\x00\x00\t\x99\x00\x00\r\x00\x00\x00ט\x00\x00\r\x00\x00\x00\xd7\xd2\x00\x00\x0e\x00\x00\x00\xdd}\x00\x00\x0e\x00\x00\x00\xe9\xd1\x00\x00\x0f\x00\x00\x00\xfc\xb1\x00\x00\x0f\x00\x00\x00\xcbS\x00\x008\x00\x00\x00\xb6\x83\x00\x00\t\x00\x00\x001e\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xfd\xaf\x00\x00\x02\x00\x00\x00\xea\xaf\x00\x00\x02\x00\x00\x00¤\x00\x00\x03\x00\x00\x00\xed\xb2\x00\x00\x04\x00\x00\x00{\xa5\x00\x00\x05\x00\x00\x00\xf9X\x00\x00\x05\x00\x00\x00\x9ds\x00\x00\x06\x00\x00\x00G\xb1\x00\x00\x10\x00\x00\x00,\xaf\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00vZ\x00\x00\x01\x00\x00\x00\xe9\x91\x00\x00\x98]\x00\x00\x00\x00\x00\x00jd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x9e\x91\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00vc\x00\x00`\x99\x00\x00\x00\x00\x00\x00l\xaf\x00\x00\xe9\xc2\x00\x00\x00\x00\x00\x00\xe7\x97\x00\x00\xa4\xc4\x00\x00\x00\x00\x00\x00\x10\xb0\x00\x00!\xc3\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x16\xa2\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00#\x92\x00\x00V\x87\x00\x00\x96\xe9\x00\x00\b\x00\x00\x00\xee\x92\x00\x00V\x87\x00\x00?\xec\x00\x00\x10\x00\x00\x00\x8a\x92\x00\x00V\x87\x00\x00\xf4\xe9\x00\x00\x18\x00\x00\x00\x0f\x92\x00\x00V\x87\x00\x00\x15\xeb\x00\x00 \x00\x00\x00֒\x00\x00V\x87\x00\x00\x99\xea\x00\x00(\x00\x00\x00v\x92\x00\x00V\x87\x00\x004\xeb\x00\x000\x00\x00\x00_\x92\x00\x00V\x87\x00\x001\xe9\x00\x008\x00\x00\x00\be\x00\x00\xa0\xa5\x00\x00\xcb\xe9\x00\x00@\x00\x00\x00Ck\x00\x00\xa0\xa5\x00\x00\xed\xeb\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\x00\x00\x005\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00B\x00\x00\x00C\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa0\x19\x01\x00.\x00\x00\x00\x00\x00\x00\x00W\x00\x00\x00X\x00\x00\x00`\x00\x00\x00a\x00\x00\x00b\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffk\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-\xac\x00\x00i\xc1\x00\x005V\x00\x00@V\x00\x00\xfb\n\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00j\xbf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x14\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x000\x0f\x00\x00m\x00\x00\x00n\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00\x00\x10\x00\x00F\x1b\x00\x00;\x1b\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x94\xbf\x00\x00\x15\x00\x00\x00c\xc7\x00\x00\x17\x00\x00\x00\xca\xc2\x00\x00\x19\x00\x00\x00<\xc7\x00\x00\x19\x00\x00\x00K\xb9\x00\x00\x1f\x00\x00\x00\xe8\xc1\x00\x00\x1f\x00\x00\x00\xd4\xc8\x00\x00'\x00\x00\x00\xf0\xc8\x00\x00)\x00\x00\x00\xd1\xc2\x00\x00*\x00\x00\x00s\xc0\x00\x00+\x00\x00\x00N\xbf\x00\x00/\x00\x00\x00E\xd0\x00\x000\x00\x00\x00T\xc7\x00\x00-\x00\x00\x00\xf3\xc1\x00\x00-\x00\x00\x00\xdc\xc1\x00\x00-\x00\x00\x00\xfc\xc8\x00\x00,\x00\x00\x001\xac\x00\x00\x1c\x00\x00\x00\xb8\xa7\x00\x00\x13\x00\x00\x00%k\x00\x00\x14\x00\x00\x00G\xa9\x00\x00\x16\x00\x00\x00\xa8e\x00\x00\x18\x00\x00\x002\xa9\x00\x00\x18\x00\x00\x00\xfa\x95\x00\x00(\x00\x00\x00\x84\xa7\x00\x00.\x00\x00\x00\xe0\xa5\x00\x00\x1d\x00\x00\x00\xc1T\x00\x000\x00\x00\x00\x18\x8c\x00\x00-\x00\x00\x00\x93\xa7\x00\x00-\x00\x00\x00R\xa7\x00\x00-\x00\x00\x00\xbe}\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\xbb\x8b\x00\x00\xbb\x8b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7f\x9a\x00\x00\x88\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\xbb\x8b\x00\x00\xbb\x8b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00!f\x00\x001\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3e\x00\x001\x91\x00\x00\x88\x9a\x00\x00\x00\x00\x00\x00\xa3e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\xbb\x8b\x00\x00\xbb\x8b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3e\x00\x00)\x91\x00\x00\x7f\x9a\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00إ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x001\x91\x00\x00-V\x00\x00c\xb3\x00\x00\x88\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00{\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s\x93\x00\x00\x00\x00\x00\x00!f\x00\x001\x91\x00\x00\x00\x00\x00\x00-V\x00\x00\x00\x00\x00\x001\x91\x00\x00\x88\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9ae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7f\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x001\x91\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00e\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00{\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00c\xb3\x00\x00m\x9a\x00\x00\xa3e\x00\x00إ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04h\x00\x00\x04h\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00e\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m\x9a\x00\x00c\xb3\x00\x00\x00\x00\x00\x00إ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04h\x00\x00\x04h\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00m\x9a\x00\x00{\x90\x00\x00!f\x00\x00\x00\x00\x00\x00إ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x04h\x00\x00\x04h\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x99\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\x91\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00?\x8f\x00\x00\x89\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x10\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\x86\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00!f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3e\x00\x00\x00\x00\x00\x00ћ\x00\x00\x97\xd5\x00\x00P\x1e\x01\x00\x18\x00\x00\x00t\xd7\x00\x00\xfd\xa8\x00\x00\xb0\x1e\x01\x00\x0e\x00\x00\x00\xce(\x00\x00\xf0\xd5\x00\x00\xe8\x1e\x01\x00!\x00\x00\x00Q\x1b\x00\x00\xe5\xb4\x00\x00l\x1f\x01\x00\n\x00\x00\x00\xef0\x00\x00\xbc\xb4\x00\x00\x94\x1f\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00Ԩ\x00\x00\xcc\x1f\x01\x00\x02\x00\x00\x00\n\x10\x00\x00\xc6\xd4\x00\x00\xd4\x1f\x01\x00\r\x00\x00\x005\x02\x01\x00n\xd5\x00\x00\b \x01\x00\x1e\x00\x00\x00=\n\x00\x00W\xd4\x00\x00\x80 \x01\x00\x1d\x00\x00\x00g'\x00\x00\xbe\xb5\x00\x00\xf4 \x01\x00\b\x00\x00\x00\xea\x1d\x00\x00E\xd5\x00\x00\x14!\x01\x00\v\x00\x00\x00%\xda\x00\x00\xef\xd4\x00\x00@!\x01\x00\n\x00\x00\x00\x00~\x00\x00\v\xd7\x00\x00h!\x01\x00\x19\x00\x00\x00\xa6\x1f\x00\x00@\xd6\x00\x00\xcc!\x01\x00(\x00\x00\x00n\xdb\x00\x00\x1c\xd5\x00\x00l\"\x01\x00\x11\x00\x00\x00\xe8\xde\x00\x00\x93\xb4\x00\x00\xb0\"\x01\x00\"\x00\x00\x00\"\xaa\x00\x00?\xde\x00\x008#\x01\x00\x05\x00\x00\x00\x83\xf0\x00\x00\xbd\xb6\x00\x00L#\x01\x00\x0e\x00\x00\x00\x96\x18\x00\x00\x9d\xd4\x00\x00\x84#\x01\x00\v\x00\x00\x00\xde\x12\x00\x004\xd7\x00\x00\xb0#\x01\x00\x1f\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00_\xe8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00J\xe6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00T\xe6\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x03\xe9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xf0\xe8\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xdf\xe8\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00h\xe8\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xec\x86\x00\x00\xfd\xd6\x00\x00\x19\xd6\x00\x00\x00\x00\x00\x00\xf2\x0f\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xa7\x00\x00\x00\x00\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Г\x00\x00\xf2\x0f\x01\x00\x00\x00\x00\x00d\x91\x00\x00\x00\xaf\x00\x00\x00\x00\x00\x00d\x91\x00\x00E\x87\x00\x00\x01\x00\x00\x00d\x91\x00\x004\xa2\x00\x00\x01\x00\x00\x00d\x91\x00\x00\xf3p\x00\x00\x01\x00\x00\x00\xec\x86\x00\x00\x96v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xa5p\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa0}\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xba\xb5\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x1b\xaa\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00'\x91\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xb0\x8e\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00-\x98\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x18\x95\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xa2}\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00k\xb5\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00!V\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\xd0(\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xd5(\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00S\xc5\x00\x00\x8f\xc5\x00\x00\x11\x90\x00\x00w\xa1\x00\x00\x92\x8f\x00\x00\x18\x86\x00\x00\xa6c\x00\x00\xdfc\x00\x00\x91\x9a\x00\x003Z\x00\x00\xb3p\x00\x00eT\x00\x00\xa9X\x00\x00\xc1\xd1\x00\x00'\x99\x00\x00\xb1\xa1\x00\x00\xb9\x8d\x00\x00\xd0\xc4\x00\x00\x8dn\x00\x006\xa3\x00\x00r\xa3\x00\x00\xf4\xb9\x00\x00\xef\xc5\x00\x00\x8f\xc0\x00\x00Y\n\x01\x00`\x88\x00\x00\x83d\x00\x00\x11\xc6\x00\x00\x85\xc6\x00\x00t\xc6\x00\x00i\xb3\x00\x00'\xae\x00\x00\x11T\x00\x00X\x8a\x00\x00\xabm\x00\x00\x9a0\x00\x00l\x86\x00\x00\xea\xb6\x00\x00\u0605\x00\x00\x1a\x95\x00\x00\xa8/\x00\x00[\xe5\x00\x00\x00\x00\x00\x00A\xac\x00\x00\xc6\xc5\x00\x00y\xac\x00\x00y\xac\x00\x00y\xac\x00\x00y\xac\x00\x00\"_\x00\x00\x7f`\x00\x00Mj\x00\x00\xfba\x00\x00Ri\x00\x00x\x83\x00\x00\x93\xad\x00\x00:n\x00\x00\xe9\x84\x00\x00|\x88\x00\x009\v\x01\x00\xc4]\x00\x00\x00\x00\x00\x00\xe6f\x00\x00\xf1f\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00٢\x00\x00!\xb7\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\xa2\x00\x00mZ\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\xa2\x00\x00]T\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ȣ\x00\x00\x18\xa3\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00xo\x00\x00C\x91\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xd1\xde\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00|o\x00\x00G\x91\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00go\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x009o\x00\x00\xe9W\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\xa2\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ǚ\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xb9\xde\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-]\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xf9\xd3\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Io\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xe6n\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf7n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Vo\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x04o\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15o\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&o\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00`\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00`\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00KV\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ܩ\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00Ǘ\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xa7\x8e\x00\x00\xbd\x96\x00\x00,\xa5\x00\x00\x00\x00\x00\x00\x18\xa5\x00\x00\xc0\v\x01\x00[\xa6\x00\x00k\xa6\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11r\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x82m\x00\x00\x9am\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xefZ\x00\x00Y\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00F\x99\x00\x00\x8e\v\x01\x00\xa5\x94\x00\x00\xa5\x94\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xa4\x97\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00V\x91\x00\x00Y\x99\x00\x00<\x9a\x00\x00\x00\x00\x00\x00#\x9a\x00\x00\xa3\v\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x83}\x00\x00z\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x8b\x00\x00>q\x00\x00\xec\x99\x00\x00\xf8\x96\x00\x00\xbd\x96\x00\x00\xa7\x8e\x00\x001\xe6\x00\x00=\xde\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00V\x9b\x00\x00\xe2\xaf\x00\x00\xec\xae\x00\x00\xbb\x95\x00\x00\xc7}\x00\x00MX\x00\x00{\xa5\x00\x00\xa0\xae\x00\x00\x8f\xc8\x00\x00\x81\xd0\x00\x00\xda\xd0\x00\x00\xa6\xd0\x00\x00:\xb9\x00\x00K\xd0\x00\x00`\xd0\x00\x00\x94\xd0\x00\x00s\xb9\x00\x00p\xd0\x00\x00a\xb9\x00\x00\x00\xc2\x00\x007\xd0\x00\x00,\xb9\x00\x00\xd5\xc2\x00\x00@\xc7\x00\x00X\xc7\x00\x002\xc3\x00\x00\xd6\x01\x01\x00\xcaw\x00\x00\x8e\x01\x01\x00G\x8f\x00\x00\x19m\x00\x00\xac\xb0\x00\x00\x1e\xb2\x00\x00\xf2\x99\x00\x00\x11X\x00\x00#X\x00\x00B\x98\x00\x00\xf8\x88\x00\x00\xf0T\x00\x00\xed/\x00\x00U[\x00\x00p\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfag\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x0e\xa5\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xf2\xa4\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xe7\xa4\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xfe\xa4\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00K\x91\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00G\x91\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x05X\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x8e\xa2\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00Ǚ\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00f\x90\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00B]\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00ˎ\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00TV\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Ԏ\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00]V\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xf6W\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x17e\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00jV\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00ܩ\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xf2\xa6\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00 r\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00$n\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xa5\x94\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xafp\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\nq\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00¨\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00\x00\x90\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00fc\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00G\x91\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00Z\x93\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\x98\xae\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xa0V\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xfe\xa7\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00~\x8f\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\xa1\xb1\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\xf1\xae\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00kc\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00;k\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\x90\x95\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\x00\x00\x00\xb9\x00\x00\x00\xc0J\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8>\x01\x00"
