@@ -244,8 +244,8 @@ def exit_slowly(lock):
 
 
 def main():
-    loop = asyncio.new_event_loop()
     if IN_LOOP:
+        loop = asyncio.new_event_loop()
         threading.Thread(target=loop.run_forever, daemon=True).start()
     requests = set()  # A loop refers to its tasks only weakly.
     for line in sys.stdin:
