@@ -18,7 +18,8 @@ struct reader {
 	char **argv;
 	int argc;
 	int at;
-	bool dashes; /* "--" has ended the options. */
+	bool dashes;		    /* "--" has ended the options. */
+	const char *after_password; /* The argument after a URL that ends in a password. */
 };
 
 static const char *verb_name(const struct args *args)
@@ -42,8 +43,9 @@ static int wrong_place(const struct reader *reader, const char *shown)
 }
 
 /* The shell splits an unquoted URL at a space. Returns the complaint about the @rest, or NULL. */
-static const char *check_after_nodes(struct args *args, char *const *rest)
+static const char *check_after_nodes(struct reader *reader, char *const *rest)
 {
+	struct args *args = reader->args;
 	const struct rlk_node_list *nodes = &args->nodes;
 	if (nodes_continue_in(nodes, rest[0])) {
 		return nodes->unfinished ? RLK_GROUP_URL_TORN
@@ -51,11 +53,24 @@ static const char *check_after_nodes(struct args *args, char *const *rest)
 			       ". If the next argument is the NAME, put '--' before it";
 	}
 	/* Only a login can tell a NAME from the rest of a password. */
-	const char *password = rlk_password_parameter(nodes->urls[nodes->count - 1]);
-	if (password != NULL && rlk_node_list_ends_in_group(nodes) && !looks_like_option(rest[0])) {
+	const char *url = nodes->urls[nodes->count - 1];
+	if (rlk_password_parameter(url) == NULL || !rlk_node_list_ends_in_group(nodes)) {
+		return NULL;
+	}
+	reader->after_password = rest[0];
+	if (!looks_like_option(rest[0])) {
 		args->manner.hidden = rest;
+		args->manner.hidden_node = nodes_index(nodes, url);
 	}
 	return NULL;
+}
+
+static int refuse_unshown(const struct reader *reader, const char *why)
+{
+	return out_usage(verb_name(reader->args),
+			 "%s; the argument is not shown, because it may be the rest of "
+			 "sentinel_password (write a space in a URL as %%20)",
+			 why);
 }
 
 /* @shown: as it was written. @value: what followed "=" or the letter, or NULL. */
@@ -76,7 +91,7 @@ static int take_option(struct reader *reader, const struct option *option, const
 	size_t nodes_before = args->nodes.count;
 	const char *wrong = option_set(option, args, value);
 	if (wrong == NULL && args->nodes.count > nodes_before && reader->at < reader->argc) {
-		wrong = check_after_nodes(args, reader->argv + reader->at);
+		wrong = check_after_nodes(reader, reader->argv + reader->at);
 	}
 	return wrong != NULL ? out_usage(verb_name(args), "%s: %s", shown, wrong) : 0;
 }
@@ -94,6 +109,9 @@ static int take_long(struct reader *reader, char *word)
 	char *value = word[2 + length] == '=' ? word + 3 + length : NULL;
 	struct option option;
 	if (!option_by_name(&option, word + 2, length)) {
+		if (word == reader->after_password) {
+			return refuse_unshown(reader, "unknown option after --node");
+		}
 		return out_usage(verb_name(reader->args), "%.*s: unknown option", name_length(word),
 				 word);
 	}
@@ -112,6 +130,9 @@ static int take_letters(struct reader *reader, char *word)
 	for (char *letter = word + 1; *letter != '\0' && code == 0; letter++) {
 		struct option option;
 		if (!option_by_letter(&option, *letter)) {
+			if (word == reader->after_password) {
+				return refuse_unshown(reader, "unknown option after --node");
+			}
 			return out_usage(verb_name(reader->args), "-%c: unknown option", *letter);
 		}
 		const char shown[] = {'-', *letter, '\0'};
@@ -174,6 +195,9 @@ static int check_stray(const struct reader *reader, const char *word)
 {
 	if (reader->dashes || !looks_like_option(word)) {
 		return 0;
+	}
+	if (reader->args->manner.hidden != NULL) {
+		return refuse_unshown(reader, "options must come before NAME");
 	}
 	const char *verb = verb_name(reader->args);
 	bool command = strcmp(verb, "run") == 0;

@@ -178,6 +178,8 @@ bool nodes_same(const char *url, const char *other);
 char *nodes_url(const struct rlk_node_list *nodes, size_t index);
 /* The entry of the node that has this index in reports, where voters=3 makes three nodes. */
 size_t nodes_entry(const struct rlk_node_list *nodes, size_t node);
+/* The index in reports of the first node of @url, which must be in the list. */
+size_t nodes_index(const struct rlk_node_list *nodes, const char *url);
 /* Does @word, the argument after a list of nodes, look like the rest of a group's URL? */
 bool nodes_continue_in(const struct rlk_node_list *nodes, const char *word);
 

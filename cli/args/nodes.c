@@ -149,6 +149,16 @@ size_t nodes_entry(const struct rlk_node_list *nodes, size_t node)
 	return 0;
 }
 
+size_t nodes_index(const struct rlk_node_list *nodes, const char *url)
+{
+	size_t node = 0;
+	while (node < REDLOCK_NODES_MAX &&
+	       !nodes_same(nodes_url(nodes, nodes_entry(nodes, node)), url)) {
+		node++;
+	}
+	return node;
+}
+
 /* ---- A URL that the shell has split ---------------------------------------------------------- */
 
 /* Do the two addresses differ only in their numbers, as db1:7000 and db2:7001 do? */

@@ -64,7 +64,7 @@ void outcome_keep_nodes(struct outcome *outcome, int status, const struct redloc
 	for (size_t i = 0; i < report->node_count && i < REDLOCK_NODES_MAX; i++) {
 		copy_node(&outcome->nodes[i], report, i);
 		if (shows_login(report->nodes[i].vote)) {
-			out_reveal_names();
+			out_logged_in(i);
 		}
 	}
 }

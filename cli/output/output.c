@@ -35,9 +35,11 @@ const char *out_name(const char *name)
 	return name;
 }
 
-void out_reveal_names(void)
+void out_logged_in(size_t node)
 {
-	manner.hidden = NULL;
+	if (node == manner.hidden_node) {
+		manner.hidden = NULL;
+	}
 }
 
 /* Back to the first column, and clear the line. */

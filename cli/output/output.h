@@ -23,14 +23,15 @@ struct out_manner {
 	bool json;
 	int verbose;
 	char *const *hidden; /* Arguments that may be the rest of a password, up to a NULL. */
+	size_t hidden_node;  /* The index of the node that has this password. */
 };
 
 void out_setup(const struct out_manner *manner);
 bool out_verbose(int level);
 /* Returns @name, or "***" if it is one of the hidden arguments. */
 const char *out_name(const char *name);
-/* Call when a node has accepted the login. */
-void out_reveal_names(void);
+/* Call when @node has accepted the login, which proves that its password is complete. */
+void out_logged_in(size_t node);
 
 /* Each of these prints "redlock: NAME: message"; @name may be NULL. */
 

@@ -370,8 +370,10 @@ static int look_at(struct view *view, const struct args *args, struct session *s
 		out_note(name, "%s", redlock_strerror(view->inspection.status));
 		return CODE_SYSTEM;
 	}
-	if (view->inspection.answered != 0) {
-		out_reveal_names();
+	for (size_t i = 0; i < view->inspection.node_count; i++) {
+		if (view->inspection.nodes[i].answered) {
+			out_logged_in(i);
+		}
 	}
 	holder_find(&view->holder, &view->inspection);
 	holder_count(&view->holder, &view->clients, args->permits);

@@ -93,6 +93,14 @@ def test_a_name_that_may_be_the_rest_of_a_password_is_not_shown(verb: str) -> No
     assert result.code in (64, 69) and "sesame" not in result.out + result.err
 
 
+@pytest.mark.parametrize("rest", ["--Zesame", "-Zesame", "-vZ", "up --Zesame"])
+def test_an_option_that_may_be_the_rest_of_a_password_is_not_shown(rest: str) -> None:
+    url = "redis+sentinel://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/m?sentinel_password=open"
+    result = redlock(f"{RUN} --node {url} {rest} job true")
+    assert result.code == 64 and "rest of sentinel_password" in result.err
+    assert "Z" not in result.out + result.err
+
+
 @pytest.mark.parametrize("name", ["order:7000", "me@example.com", "-- 127.0.0.2:2"])
 def test_a_name_may_resemble_a_host(shards: list[Server], name: str) -> None:
     assert redlock(f"{RUN} --node redis+cluster://{shards[0].address} {name} true").code == 0

@@ -3,10 +3,10 @@
 import contextlib
 import socketserver
 import threading
-import time
 
 import pytest
 from processes import redlock
+from servers import Server
 
 UNAVAILABLE = 69
 SECRET = "witness-secret"
@@ -42,9 +42,14 @@ def test_a_missing_or_wrong_password_names_the_parameter(new_sentinels):
 
 
 @pytest.mark.parametrize("line", ["status --node {} job", "run -vn --node {} job true"])
-def test_a_name_after_a_sentinel_password_is_shown_only_after_a_login(new_sentinels, line):
+@pytest.mark.parametrize("mixed", [False, True], ids=["alone", "after another node"])
+def test_a_name_after_a_sentinel_password_is_shown_only_after_a_login(new_sentinels, line, mixed):
     group = new_sentinels(sentinel_password="open job")
     group.vote_at_once()
+    if mixed:
+        other = group.launch(Server, None)
+        other.vote_at_once()
+        line = line.replace("--node", f"--node redis://{other.address} --node")
     for password, shown in ("open", False), ("open job", True):
         result = redlock(line.format(group.url(sentinel_password=password)))
         assert (result.code == 0, "job:" in result.out + result.err) == (shown, shown)
@@ -112,8 +117,6 @@ def test_sentinels_before_redis_6_2_are_refused(mock):
 
 def test_a_master_that_is_ahead_of_its_cluster_is_named_as_the_cause(mock):
     def cluster_nodes(own, hosts):
-        if own != hosts[0]:
-            time.sleep(0.2)  # The master answers first.
         text = ""
         for number, host in enumerate(hosts):
             flags, epoch = ("myself,master", 9) if host == own else ("master", number)
@@ -121,7 +124,8 @@ def test_a_master_that_is_ahead_of_its_cluster_is_named_as_the_cause(mock):
             text += f"{number:040} {host}@1 {flags} - 0 0 {epoch} connected{slots}\n"
         return f"${len(text)}\r\n{text}\r\n".encode()
 
-    url = mock("cluster", cluster_nodes).replace(f":{SECRET}@", "")
+    # Only the master is listed, so it answers before the others.
+    url = mock("cluster", cluster_nodes).replace(f":{SECRET}@", "").split(",")[0]
     assert "2 of 3 Cluster servers, but reports a later epoch" in refusal(url)
 
 
