@@ -56,7 +56,10 @@ RIG_TEST(a_request_after_a_blocked_loop_waits_for_a_confirmation, NULL)
 	}
 	rig_connect();
 	lock = rig_lock(NAME);
+	/* The grant arrives while the loop is blocked, so it is read before any confirmation. */
+	server_do(rig.servers.at, "CLIENT PAUSE 1000 WRITE");
 	ck_assert_int_eq(redlock_acquire(lock, 0, outcome_take, &outcome), REDLOCK_OK);
+	(void)uv_run(&rig.loop, UV_RUN_NOWAIT);
 	uv_sleep(BEYOND_TRUST_MS);
 	loop_wait_for(&rig.loop, &outcome);
 	ck_assert_int_eq(outcome.status, REDLOCK_OK);
