@@ -127,6 +127,15 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 		    lock->client->index, lock->resource);
 }
 
+/* The client may have to discard a reply from a master whose trust has lapsed. */
+static bool is_confirmed(const struct sim_conn *conn)
+{
+	const struct rlk_node *node = &conn->client->nodes[conn->node];
+	const struct rlk_node *voter = node->term.group != NULL ? node : node->stand_in.principal;
+
+	return voter == NULL || sim_client_now(conn->client) < voter->term.trusted_until_us;
+}
+
 static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 		      const struct sim_message *message)
 {
@@ -144,7 +153,7 @@ static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 	if (message->answer.held) {
 		replies->shown |= UINT32_C(1) << conn->node;
 		memset(replies->empty, 0, sizeof replies->empty);
-	} else if (remembers(conn)) {
+	} else if (remembers(conn) && is_confirmed(conn)) {
 		replies->empty[conn->node]++;
 		check_rival_is_gone(lock);
 	}
