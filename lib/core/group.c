@@ -342,17 +342,22 @@ static void give_up(struct rlk_node *node)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
-/* The time for which the loop was blocked says nothing about the witnesses. */
-static void postpone_deadlines(struct rlk_group *group, uint64_t by_us)
+/* The time for which the loop was blocked says nothing about the witnesses. However, a wait may
+ * have begun only since then, because answers are read before timers run. */
+static void postpone_deadlines(struct rlk_group *group, uint64_t by_us, uint64_t now_us)
 {
+	uint64_t latest_us = connect_deadline_us(group, now_us);
 	unsigned i;
 
 	for (i = 0; i < group->witnesses.count; i++) {
 		group->witnesses.at[i]->deadline_us += by_us;
 	}
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
-		if (group->voters[i] != NULL && group->voters[i]->term.confirm_by_us != 0) {
-			group->voters[i]->term.confirm_by_us += by_us;
+		struct rlk_node *node = group->voters[i];
+
+		if (node != NULL && node->term.confirm_by_us != 0) {
+			node->term.confirm_by_us =
+				earlier(node->term.confirm_by_us + by_us, latest_us);
 		}
 	}
 }
@@ -406,7 +411,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 		return;
 	}
 	if (rlk_until(now_us, timer->at_us) > BLOCKED_US) {
-		postpone_deadlines(group, now_us - timer->at_us);
+		postpone_deadlines(group, now_us - timer->at_us, now_us);
 	}
 	while ((unneeded = rlk_witnesses_review(&group->witnesses, now_us)) != NULL) {
 		drop(group, unneeded);

@@ -100,21 +100,34 @@ TEST(an_acquire_succeeds_if_the_loop_is_blocked_between_the_call_and_the_flush)
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 }
 
+/* Returns Alice's lock, whose grant has arrived but is unread. */
+static struct sim_lock *acquire_and_block(uint64_t for_us)
+{
+	struct sim_lock *lock = scene_lock(alice);
+
+	ck_assert_int_eq(sim_acquire(lock, 0), 0);
+	sim_run(MS / 2);
+	sim_client_pause(alice);
+	sim_run(for_us);
+	return lock;
+}
+
 /* After a blocked loop, the driver reads before it runs the timers. */
+static void read_before_timers(void)
+{
+	alice->paused = false;
+	alice->wake_us = RLK_NEVER;
+	sim_conn_wake(alice->links[0].conn);
+}
+
 TEST(a_deferred_answer_is_not_taken_for_silence)
 {
 	struct sim_lock *lock;
 
 	scene_group(SIM_SENTINEL, 3);
 	sim_run(1 * S); /* The node timeout now comes before the next poll. */
-	lock = scene_lock(alice);
-	ck_assert_int_eq(sim_acquire(lock, 0), 0);
-	sim_run(MS / 2);
-	sim_client_pause(alice);
-	sim_run(4 * S);
-	alice->paused = false;
-	alice->wake_us = RLK_NEVER;
-	sim_conn_wake(alice->links[0].conn);
+	lock = acquire_and_block(4 * S);
+	read_before_timers();
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 }
 
@@ -202,6 +215,44 @@ TEST(an_answer_that_cannot_be_deferred_for_lack_of_memory_does_not_count)
 }
 
 /* ---- Without a confirmation ------------------------------------------------------------------ */
+
+TEST(a_blocked_loop_does_not_prolong_a_wait_that_begins_after_it)
+{
+	struct sim_lock *lock;
+	uint64_t resumed_us;
+
+	scene_group(SIM_SENTINEL, 3);
+	lock = acquire_and_block(5 * S);
+	scene_cut_off(alice, 1, 3, HOUR);
+	resumed_us = sim->now_us;
+	read_before_timers();
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_uint_eq(sim->now_us - resumed_us, sim->config.connect_timeout_ms * MS);
+}
+
+TEST(an_unconfirmed_master_does_not_show_that_a_rival_is_gone)
+{
+	struct sim_lock *rival, *lock;
+
+	scene_group(SIM_SENTINEL, 3);
+	rival = scene_holding(scene_lock(bob));
+	lock = scene_lock(alice);
+	sim_unless_held(lock);
+	ck_assert_int_eq(sim_acquire(lock, REDLOCK_WAIT_FOREVER), 0);
+	scene_until(lock->taken->rival.key.held);
+	sim_client_pause(alice);
+	ck_assert_int_eq(sim_released(rival), REDLOCK_OK);
+	for (unsigned looks = 0; looks < 3; looks++) {
+		scene_block(alice, 4 * S);
+		scene_cut_off(alice, 1, 3, sim->config.connect_timeout_ms * MS + 2 * S);
+		scene_until(alice->nodes[0].term.deferred != NULL);
+		scene_until(alice->nodes[0].state != RLK_UP);
+		scene_until(alice->nodes[0].state == RLK_UP);
+		ck_assert(rlk_lock_wants(lock->core));
+	}
+	/* The rival may have run the job meanwhile. */
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+}
 
 TEST(an_unconfirmed_group_costs_a_mixed_list_no_time)
 {
