@@ -28133,11 +28133,11 @@ func (m *Module) _on_tick(v0 int32, v1 int64) {
 	var v4 int64
 	var v5, v6 int32
 	var v7 int64
-	var v8, v9, v10, v11, v12 int32
-	var v13 int64
-	var v14, v15, v16 int32
-	var v17 int64
-	var v18, v19 int32
+	var v8, v9, v10 int32
+	var v11 int64
+	var v12, v13, v14 int32
+	var v15 int64
+	var v16, v17, v18, v19 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(224)
 	m.___stack_pointer = v2
@@ -28335,42 +28335,50 @@ l1:
 			if uint64(p35) < uint64(i64(50001)) {
 				goto l13
 			}
+			t36 := int32(load32(mem, uint32(v3)))
+			t37 := int64(load32(mem, uint32(t36+i32(20))))
+			v11 = v1 + t37*i64(1000)
+			var p38 int32
+			if uint64(v11) < uint64(v1) {
+				p38 = 1
+			}
+			v12 = p38
 			{
-				t36 := int32(load32(mem, uint64(uint32(v3))+48))
-				v11 = t36
-				if v11 == 0 {
+				t39 := int32(load32(mem, uint64(uint32(v3))+48))
+				v13 = t39
+				if v13 == 0 {
 					goto l14
 				}
-				v10 = v11 & i32(3)
+				v10 = v13 & i32(3)
 				v8 = i32(0)
-				if uint32(v11+i32(-1)) < uint32(i32(3)) {
+				if uint32(v13+i32(-1)) < uint32(i32(3)) {
 					goto l15
 				}
 				v9 = v0 + i32(-1724)
-				v12 = v11 & i32(-4)
+				v14 = v13 & i32(-4)
 				v8 = i32(0)
 			l16:
 				{
-					t37 := int32(load32(mem, uint32(v9)))
-					v11 = t37
-					t38 := int64(load64(mem, uint64(uint32(v11))+520))
-					store64(mem, uint64(uint32(v11))+520, uint64(t38+v4))
-					t39 := int32(load32(mem, uint32(v9+i32(4))))
-					v11 = t39
-					t40 := int64(load64(mem, uint64(uint32(v11))+520))
-					store64(mem, uint64(uint32(v11))+520, uint64(t40+v4))
-					t41 := int32(load32(mem, uint32(v9+i32(8))))
-					v11 = t41
-					t42 := int64(load64(mem, uint64(uint32(v11))+520))
-					store64(mem, uint64(uint32(v11))+520, uint64(t42+v4))
-					t43 := int32(load32(mem, uint32(v9+i32(12))))
-					v11 = t43
-					t44 := int64(load64(mem, uint64(uint32(v11))+520))
-					store64(mem, uint64(uint32(v11))+520, uint64(t44+v4))
+					t40 := int32(load32(mem, uint32(v9)))
+					v13 = t40
+					t41 := int64(load64(mem, uint64(uint32(v13))+520))
+					store64(mem, uint64(uint32(v13))+520, uint64(t41+v4))
+					t42 := int32(load32(mem, uint32(v9+i32(4))))
+					v13 = t42
+					t43 := int64(load64(mem, uint64(uint32(v13))+520))
+					store64(mem, uint64(uint32(v13))+520, uint64(t43+v4))
+					t44 := int32(load32(mem, uint32(v9+i32(8))))
+					v13 = t44
+					t45 := int64(load64(mem, uint64(uint32(v13))+520))
+					store64(mem, uint64(uint32(v13))+520, uint64(t45+v4))
+					t46 := int32(load32(mem, uint32(v9+i32(12))))
+					v13 = t46
+					t47 := int64(load64(mem, uint64(uint32(v13))+520))
+					store64(mem, uint64(uint32(v13))+520, uint64(t47+v4))
 					v9 = v9 + i32(16)
-					t45 := v12
+					t48 := v14
 					v8 = v8 + i32(4)
-					if t45 != v8 {
+					if t48 != v8 {
 						goto l16
 					}
 				}
@@ -28381,10 +28389,10 @@ l1:
 				v9 = v8<<2 + v0 + i32(-1724)
 			l17:
 				{
-					t46 := int32(load32(mem, uint32(v9)))
-					v8 = t46
-					t47 := int64(load64(mem, uint64(uint32(v8))+520))
-					store64(mem, uint64(uint32(v8))+520, uint64(t47+v4))
+					t49 := int32(load32(mem, uint32(v9)))
+					v8 = t49
+					t50 := int64(load64(mem, uint64(uint32(v8))+520))
+					store64(mem, uint64(uint32(v8))+520, uint64(t50+v4))
 					v9 = v9 + i32(4)
 					v10 = v10 + i32(-1)
 					if v10 != 0 {
@@ -28393,71 +28401,94 @@ l1:
 				}
 			}
 		l14:
+			p51 := v11
+			if v12 != 0 {
+				p51 = i64(-1)
+			}
+			v11 = p51
 			{
 				if v6 == 0 {
 					goto l18
 				}
-				t48 := int64(load64(mem, uint32(v6+i32(1464))))
-				v13 = t48
-				if v13 == 0 {
+				t52 := int64(load64(mem, uint32(v6+i32(1464))))
+				v15 = t52
+				if v15 == 0 {
 					goto l18
 				}
-				store64(mem, uint64(uint32(v6))+1464, uint64(v13+v4))
+				t53 := v6
+				v15 = v15 + v4
+				p54 := v11
+				if uint64(v15) < uint64(v11) {
+					p54 = v15
+				}
+				store64(mem, uint64(uint32(t53))+1464, uint64(p54))
 			}
 		l18:
 			{
-				t49 := int32(load32(mem, uint32(v3+i32(828))))
-				v9 = t49
+				t55 := int32(load32(mem, uint32(v3+i32(828))))
+				v9 = t55
 				if v9 == 0 {
 					goto l19
 				}
-				t50 := int64(load64(mem, uint32(v9+i32(1464))))
-				v13 = t50
-				if v13 == 0 {
+				t56 := int64(load64(mem, uint32(v9+i32(1464))))
+				v15 = t56
+				if v15 == 0 {
 					goto l19
 				}
-				store64(mem, uint64(uint32(v9))+1464, uint64(v13+v4))
+				t57 := v9
+				v15 = v15 + v4
+				p58 := v11
+				if uint64(v15) < uint64(v11) {
+					p58 = v15
+				}
+				store64(mem, uint64(uint32(t57))+1464, uint64(p58))
 			}
 		l19:
-			t51 := int32(load32(mem, uint64(uint32(v3))+832))
-			v9 = t51
+			t59 := int32(load32(mem, uint64(uint32(v3))+832))
+			v9 = t59
 			if v9 == 0 {
 				goto l13
 			}
-			t52 := int64(load64(mem, uint32(v9+i32(1464))))
-			v13 = t52
-			if v13 == 0 {
+			t60 := int64(load64(mem, uint32(v9+i32(1464))))
+			v15 = t60
+			if v15 == 0 {
 				goto l13
 			}
-			store64(mem, uint64(uint32(v9))+1464, uint64(v13+v4))
+			t61 := v9
+			v4 = v15 + v4
+			p62 := v11
+			if uint64(v4) < uint64(v11) {
+				p62 = v4
+			}
+			store64(mem, uint64(uint32(t61))+1464, uint64(p62))
 		}
 	l13:
 		{
 			v6 = v3 + i32(24)
-			t53 := m._rlk_witnesses_review(v6, v1)
+			t63 := m._rlk_witnesses_review(v6, v1)
 			mem = m.memory
-			v9 = t53
+			v9 = t63
 			if v9 == 0 {
 				goto l20
 			}
 		l23:
 			{
 				{
-					t54 := int32(mem[uint64(uint32(v9))+306])
-					if t54 == 0 {
+					t64 := int32(mem[uint64(uint32(v9))+306])
+					if t64 == 0 {
 						goto l21
 					}
-					t55 := int32(load32(mem, uint64(uint32(v3))+4))
-					t56 := int32(load32(mem, uint64(uint32(t55))+8))
-					m.t0[uint(t56)].(func(int32, int32))(v3, v9)
+					t65 := int32(load32(mem, uint64(uint32(v3))+4))
+					t66 := int32(load32(mem, uint64(uint32(t65))+8))
+					m.t0[uint(t66)].(func(int32, int32))(v3, v9)
 					mem = m.memory
 				}
 			l21:
 				store16(mem, uint64(uint32(v9))+305, uint16(i32(0)))
 				{
-					t57 := int32(load32(mem, uint64(uint32(v3))+4))
-					t58 := int32(load32(mem, uint64(uint32(t57))+12))
-					v10 = t58
+					t67 := int32(load32(mem, uint64(uint32(v3))+4))
+					t68 := int32(load32(mem, uint64(uint32(t67))+12))
+					v10 = t68
 					if v10 == 0 {
 						goto l22
 					}
@@ -28467,49 +28498,49 @@ l1:
 			l22:
 				m._rlk_witnesses_remove(v6, v9)
 				mem = m.memory
-				t59 := m._rlk_witnesses_review(v6, v1)
+				t69 := m._rlk_witnesses_review(v6, v1)
 				mem = m.memory
-				v9 = t59
+				v9 = t69
 				if v9 != 0 {
 					goto l23
 				}
 			}
 		}
 	l20:
-		v14 = v3 + i32(824)
-		v13 = v1 + i64(30000000)
-		v12 = i32(0)
+		v12 = v3 + i32(824)
+		v11 = v1 + i64(30000000)
+		v14 = i32(0)
 	l45:
 		{
-			t60 := int32(load32(mem, uint32(v14+v12<<2)))
-			v10 = t60
+			t70 := int32(load32(mem, uint32(v12+v14<<2)))
+			v10 = t70
 			if v10 == 0 {
 				goto l24
 			}
-			t61 := int32(load32(mem, uint64(uint32(v10))+1432))
-			t62 := v2 + i32(24)
-			v9 = t61
+			t71 := int32(load32(mem, uint64(uint32(v10))+1432))
+			t72 := v2 + i32(24)
+			v9 = t71
 			v8 = v9 + i32(24)
-			t63 := int32(mem[uint32(v10+i32(1436))])
-			m._rlk_witnesses_tally(t62, v8, t63, v1)
+			t73 := int32(mem[uint32(v10+i32(1436))])
+			m._rlk_witnesses_tally(t72, v8, t73, v1)
 			mem = m.memory
 			{
-				t64 := int32(mem[uint32(v10+i32(1439))])
-				if t64 == 0 {
+				t74 := int32(mem[uint32(v10+i32(1439))])
+				if t74 == 0 {
 					goto l25
 				}
 				{
-					t65 := int32(mem[uint32(v10+i32(1437))])
-					if t65 != 0 {
+					t75 := int32(mem[uint32(v10+i32(1437))])
+					if t75 != 0 {
 						goto l26
 					}
-					t66 := int32(load32(mem, uint32(v10)))
-					v11 = t66
-					t67 := int32(load32(mem, uint64(uint32(v11))+4))
-					t68 := int32(load32(mem, uint64(uint32(v10))+4))
-					t69 := int32(load32(mem, uint32(v11)))
-					t70 := int32(load32(mem, uint64(uint32(t69))+28))
-					m.t0[uint(t70)].(func(int32, int32))(t67, t68)
+					t76 := int32(load32(mem, uint32(v10)))
+					v13 = t76
+					t77 := int32(load32(mem, uint64(uint32(v13))+4))
+					t78 := int32(load32(mem, uint64(uint32(v10))+4))
+					t79 := int32(load32(mem, uint32(v13)))
+					t80 := int32(load32(mem, uint64(uint32(t79))+28))
+					m.t0[uint(t80)].(func(int32, int32))(t77, t78)
 					mem = m.memory
 				}
 			l26:
@@ -28518,72 +28549,72 @@ l1:
 			}
 		l25:
 			{
-				t71 := int32(mem[uint64(uint32(v10))+15])
-				if t71 == 0 {
+				t81 := int32(mem[uint64(uint32(v10))+15])
+				if t81 == 0 {
 					goto l27
 				}
-				store64(mem, uint64(uint32(v9))+1816, uint64(v13))
+				store64(mem, uint64(uint32(v9))+1816, uint64(v11))
 			}
 		l27:
 			{
 				{
 					{
-						t72 := int64(load64(mem, uint64(uint32(v2))+32))
-						if t72 == 0 {
+						t82 := int64(load64(mem, uint64(uint32(v2))+32))
+						if t82 == 0 {
 							goto l28
 						}
-						t73 := int32(load32(mem, uint64(uint32(v2))+24))
-						t74 := int32(mem[uint64(uint32(v10))+1436])
-						t75 := m._rlk_master_has_moved_on(v8, t73, t74, v1)
+						t83 := int32(load32(mem, uint64(uint32(v2))+24))
+						t84 := int32(mem[uint64(uint32(v10))+1436])
+						t85 := m._rlk_master_has_moved_on(v8, t83, t84, v1)
 						mem = m.memory
-						if t75 != 0 {
+						if t85 != 0 {
 							goto l28
 						}
 						{
 							{
-								t76 := int32(load32(mem, uint64(uint32(v10))+1432))
-								t77 := int32(mem[uint64(uint32(v10))+1436])
-								v9 = t76 + t77*i32(312) + i32(840)
-								t78 := int32(load32(mem, uint64(uint32(v2))+24))
-								t79 := m._rlk_master_same(v9, t78)
+								t86 := int32(load32(mem, uint64(uint32(v10))+1432))
+								t87 := int32(mem[uint64(uint32(v10))+1436])
+								v9 = t86 + t87*i32(312) + i32(840)
+								t88 := int32(load32(mem, uint64(uint32(v2))+24))
+								t89 := m._rlk_master_same(v9, t88)
 								mem = m.memory
-								if t79 != 0 {
+								if t89 != 0 {
 									goto l29
 								}
-								t80 := int32(load32(mem, uint64(uint32(v2))+24))
-								v8 = t80
-								t81 := int32(load32(mem, uint32(v8+i32(300))))
-								v11 = t81
-								t82 := int32(load32(mem, uint32(v10)))
-								v15 = t82
-								t83 := int32(load32(mem, uint64(uint32(v10))+4))
-								v16 = t83
-								t84 := int64(load64(mem, uint64(uint32(v8))+304))
-								store64(mem, uint32(v2+i32(16)), uint64(t84))
-								store32(mem, uint32(v2), uint32(v16+i32(1)))
+								t90 := int32(load32(mem, uint64(uint32(v2))+24))
+								v8 = t90
+								t91 := int32(load32(mem, uint32(v8+i32(300))))
+								v13 = t91
+								t92 := int32(load32(mem, uint32(v10)))
+								v16 = t92
+								t93 := int32(load32(mem, uint64(uint32(v10))+4))
+								v17 = t93
+								t94 := int64(load64(mem, uint64(uint32(v8))+304))
+								store64(mem, uint32(v2+i32(16)), uint64(t94))
+								store32(mem, uint32(v2), uint32(v17+i32(1)))
 								store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
-								store32(mem, uint64(uint32(v2))+8, uint32(v11))
-								m._rlk_trace(v15, i32(22296), v2)
+								store32(mem, uint64(uint32(v2))+8, uint32(v13))
+								m._rlk_trace(v16, i32(22296), v2)
 								mem = m.memory
 								store64(mem, uint32(v10+i32(1440)), uint64(i64(0)))
 								{
-									t85 := int32(load32(mem, uint64(uint32(v10))+8))
-									switch t85 + i32(-1) {
+									t95 := int32(load32(mem, uint64(uint32(v10))+8))
+									switch t95 + i32(-1) {
 									default:
 										goto l32
 									case 1:
 										{
-											t86 := int32(mem[uint32(v10+i32(1437))])
-											if t86 != 0 {
+											t96 := int32(mem[uint32(v10+i32(1437))])
+											if t96 != 0 {
 												goto l33
 											}
-											t87 := int32(load32(mem, uint32(v10)))
-											v8 = t87
-											t88 := int32(load32(mem, uint64(uint32(v8))+4))
-											t89 := int32(load32(mem, uint64(uint32(v10))+4))
-											t90 := int32(load32(mem, uint32(v8)))
-											t91 := int32(load32(mem, uint64(uint32(t90))+28))
-											m.t0[uint(t91)].(func(int32, int32))(t88, t89)
+											t97 := int32(load32(mem, uint32(v10)))
+											v8 = t97
+											t98 := int32(load32(mem, uint64(uint32(v8))+4))
+											t99 := int32(load32(mem, uint64(uint32(v10))+4))
+											t100 := int32(load32(mem, uint32(v8)))
+											t101 := int32(load32(mem, uint64(uint32(t100))+28))
+											m.t0[uint(t101)].(func(int32, int32))(t98, t99)
 											mem = m.memory
 										}
 									l33:
@@ -28594,22 +28625,22 @@ l1:
 										mem = m.memory
 										goto l32
 									case 0:
-										t92 := int64(load64(mem, uint64(uint32(v10))+120))
-										if t92 != i64(-1) {
+										t102 := int64(load64(mem, uint64(uint32(v10))+120))
+										if t102 != i64(-1) {
 											goto l32
 										}
 										{
-											t93 := int32(mem[uint32(v10+i32(1437))])
-											if t93 != 0 {
+											t103 := int32(mem[uint32(v10+i32(1437))])
+											if t103 != 0 {
 												goto l34
 											}
-											t94 := int32(load32(mem, uint32(v10)))
-											v8 = t94
-											t95 := int32(load32(mem, uint64(uint32(v8))+4))
-											t96 := int32(load32(mem, uint64(uint32(v10))+4))
-											t97 := int32(load32(mem, uint32(v8)))
-											t98 := int32(load32(mem, uint64(uint32(t97))+28))
-											m.t0[uint(t98)].(func(int32, int32))(t95, t96)
+											t104 := int32(load32(mem, uint32(v10)))
+											v8 = t104
+											t105 := int32(load32(mem, uint64(uint32(v8))+4))
+											t106 := int32(load32(mem, uint64(uint32(v10))+4))
+											t107 := int32(load32(mem, uint32(v8)))
+											t108 := int32(load32(mem, uint64(uint32(t107))+28))
+											m.t0[uint(t108)].(func(int32, int32))(t105, t106)
 											mem = m.memory
 										}
 									l34:
@@ -28619,21 +28650,21 @@ l1:
 							l32:
 								m._rlk_retry_reset(v10 + i32(168))
 								mem = m.memory
-								t99 := int64(load64(mem, uint64(uint32(v10))+120))
-								if t99 != i64(-1) {
+								t109 := int64(load64(mem, uint64(uint32(v10))+120))
+								if t109 != i64(-1) {
 									goto l35
 								}
 								goto l36
 							}
 						l29:
-							t100 := int32(mem[uint32(v10+i32(1438))])
-							if t100 == 0 {
+							t110 := int32(mem[uint32(v10+i32(1438))])
+							if t110 == 0 {
 								goto l36
 							}
 							m._rlk_retry_reset(v10 + i32(168))
 							mem = m.memory
-							t101 := int64(load64(mem, uint64(uint32(v10))+120))
-							if t101 == i64(-1) {
+							t111 := int64(load64(mem, uint64(uint32(v10))+120))
+							if t111 == i64(-1) {
 								goto l36
 							}
 						}
@@ -28641,56 +28672,56 @@ l1:
 						m._rlk_node_connect(v10)
 						mem = m.memory
 					l36:
-						t102 := int32(load32(mem, uint64(uint32(v2))+24))
-						memory_copy(mem, uint32(v9), uint32(t102), uint32(i32(312)))
+						t112 := int32(load32(mem, uint64(uint32(v2))+24))
+						memory_copy(mem, uint32(v9), uint32(t112), uint32(i32(312)))
 						mem[uint32(v10+i32(1438))] = byte(i32(0))
-						t103 := int64(load64(mem, uint64(uint32(v2))+32))
-						v17 = t103
-						t104 := int64(load64(mem, uint32(v10+i32(1440))))
-						t105 := v17
-						v4 = t104
-						if uint64(t105) <= uint64(v4) {
+						t113 := int64(load64(mem, uint64(uint32(v2))+32))
+						v15 = t113
+						t114 := int64(load64(mem, uint32(v10+i32(1440))))
+						t115 := v15
+						v4 = t114
+						if uint64(t115) <= uint64(v4) {
 							goto l37
 						}
-						store64(mem, uint64(uint32(v10))+1440, uint64(v17))
-						v4 = v17
+						store64(mem, uint64(uint32(v10))+1440, uint64(v15))
+						v4 = v15
 						goto l37
 					}
 				l28:
-					t106 := int32(mem[uint64(uint32(v10))+1436])
-					t107 := v8
-					t108 := v9
-					v11 = t106
-					t109 := m._rlk_master_has_moved_on(t107, t108+v11*i32(312)+i32(840), v11, v1)
+					t116 := int32(mem[uint64(uint32(v10))+1436])
+					t117 := v8
+					t118 := v9
+					v13 = t116
+					t119 := m._rlk_master_has_moved_on(t117, t118+v13*i32(312)+i32(840), v13, v1)
 					mem = m.memory
-					if t109 != 0 {
+					if t119 != 0 {
 						goto l38
 					}
-					t110 := int64(load64(mem, uint64(uint32(v10))+1440))
-					v4 = t110
+					t120 := int64(load64(mem, uint64(uint32(v10))+1440))
+					v4 = t120
 				}
 			l37:
 				if uint64(v4) <= uint64(v1) {
 					goto l39
 				}
-				t111 := int32(load32(mem, uint32(v10+i32(1480))))
-				v9 = t111
-				t112 := int32(load32(mem, uint32(v10)))
-				v11 = t112
+				t121 := int32(load32(mem, uint32(v10+i32(1480))))
+				v9 = t121
+				t122 := int32(load32(mem, uint32(v10)))
+				v13 = t122
 				{
-					t113 := int64(load64(mem, uint32(v10+i32(1464))))
-					if t113 == 0 {
+					t123 := int64(load64(mem, uint32(v10+i32(1464))))
+					if t123 == 0 {
 						goto l40
 					}
 					store64(mem, uint64(uint32(v10))+1464, uint64(i64(0)))
-					t114 := int64(load32(mem, uint32(v11+i32(16))))
-					t115 := v10 + i32(1472)
-					v4 = v1 + t114*i64(1000)
-					p116 := v4
+					t124 := int64(load32(mem, uint32(v13+i32(16))))
+					t125 := v10 + i32(1472)
+					v4 = v1 + t124*i64(1000)
+					p126 := v4
 					if uint64(v4) < uint64(v1) {
-						p116 = i64(-1)
+						p126 = i64(-1)
 					}
-					store64(mem, uint32(t115), uint64(p116))
+					store64(mem, uint32(t125), uint64(p126))
 					m._rlk_node_rearm(v10)
 					mem = m.memory
 				}
@@ -28701,15 +28732,15 @@ l1:
 				}
 			l42:
 				{
-					t117 := int32(load32(mem, uint32(v9)))
-					v8 = t117
-					t118 := int32(load32(mem, uint64(uint32(v9))+4))
-					m._rlk_node_answer(v10, t118, v9+i32(8), v1)
+					t127 := int32(load32(mem, uint32(v9)))
+					v8 = t127
+					t128 := int32(load32(mem, uint64(uint32(v9))+4))
+					m._rlk_node_answer(v10, t128, v9+i32(8), v1)
 					mem = m.memory
-					t119 := int32(load32(mem, uint64(uint32(v11))+4))
-					t120 := int32(load32(mem, uint32(v11)))
-					t121 := int32(load32(mem, uint64(uint32(t120))+16))
-					m.t0[uint(t121)].(func(int32, int32))(t119, v9)
+					t129 := int32(load32(mem, uint64(uint32(v13))+4))
+					t130 := int32(load32(mem, uint32(v13)))
+					t131 := int32(load32(mem, uint64(uint32(t130))+16))
+					m.t0[uint(t131)].(func(int32, int32))(t129, v9)
 					mem = m.memory
 					v9 = v8
 					if v8 != 0 {
@@ -28717,16 +28748,16 @@ l1:
 					}
 				}
 			l41:
-				t122 := int32(mem[uint32(v10+i32(1437))])
-				if t122 == 0 {
+				t132 := int32(mem[uint32(v10+i32(1437))])
+				if t132 == 0 {
 					goto l24
 				}
 				mem[uint64(uint32(v10))+1437] = byte(i32(0))
-				t123 := int32(load32(mem, uint64(uint32(v11))+4))
-				t124 := int32(load32(mem, uint64(uint32(v10))+4))
-				t125 := int32(load32(mem, uint32(v11)))
-				t126 := int32(load32(mem, uint64(uint32(t125))+24))
-				m.t0[uint(t126)].(func(int32, int32))(t123, t124)
+				t133 := int32(load32(mem, uint64(uint32(v13))+4))
+				t134 := int32(load32(mem, uint64(uint32(v10))+4))
+				t135 := int32(load32(mem, uint32(v13)))
+				t136 := int32(load32(mem, uint64(uint32(t135))+24))
+				m.t0[uint(t136)].(func(int32, int32))(t133, t134)
 				mem = m.memory
 				goto l24
 			}
@@ -28734,28 +28765,28 @@ l1:
 			store64(mem, uint64(uint32(v10))+1440, uint64(i64(0)))
 		l39:
 			{
-				t127 := int32(load32(mem, uint64(uint32(v10))+8))
-				if t127 == i32(2) {
+				t137 := int32(load32(mem, uint64(uint32(v10))+8))
+				if t137 == i32(2) {
 					goto l43
 				}
-				t128 := int32(mem[uint32(v10+i32(1437))])
-				if t128 != 0 {
+				t138 := int32(mem[uint32(v10+i32(1437))])
+				if t138 != 0 {
 					goto l43
 				}
-				t129 := int64(load64(mem, uint32(v10+i32(1464))))
-				if t129 == 0 {
+				t139 := int64(load64(mem, uint32(v10+i32(1464))))
+				if t139 == 0 {
 					goto l24
 				}
 				store64(mem, uint64(uint32(v10))+1464, uint64(i64(0)))
-				t130 := int32(load32(mem, uint32(v10)))
-				t131 := int64(load32(mem, uint32(t130+i32(16))))
-				t132 := v10 + i32(1472)
-				v4 = v1 + t131*i64(1000)
-				p133 := v4
+				t140 := int32(load32(mem, uint32(v10)))
+				t141 := int64(load32(mem, uint32(t140+i32(16))))
+				t142 := v10 + i32(1472)
+				v4 = v1 + t141*i64(1000)
+				p143 := v4
 				if uint64(v4) < uint64(v1) {
-					p133 = i64(-1)
+					p143 = i64(-1)
 				}
-				store64(mem, uint32(t132), uint64(p133))
+				store64(mem, uint32(t142), uint64(p143))
 				m._rlk_node_rearm(v10)
 				mem = m.memory
 				goto l24
@@ -28765,12 +28796,12 @@ l1:
 				if uint64(v7) <= uint64(v1) {
 					goto l44
 				}
-				t134 := int32(mem[uint32(v10+i32(1437))])
-				if t134 != 0 {
+				t144 := int32(mem[uint32(v10+i32(1437))])
+				if t144 != 0 {
 					goto l44
 				}
-				t135 := int32(load32(mem, uint64(uint32(v10))+72))
-				if t135 == 0 {
+				t145 := int32(load32(mem, uint64(uint32(v10))+72))
+				if t145 == 0 {
 					goto l24
 				}
 			}
@@ -28779,80 +28810,80 @@ l1:
 			mem = m.memory
 		}
 	l24:
-		v12 = v12 + i32(1)
-		if v12 != i32(3) {
+		v14 = v14 + i32(1)
+		if v14 != i32(3) {
 			goto l45
 		}
-		t136 := int32(load32(mem, uint32(v3)))
-		m._rlk_cluster_drop_overlaps(t136)
+		t146 := int32(load32(mem, uint32(v3)))
+		m._rlk_cluster_drop_overlaps(t146)
 		mem = m.memory
 		{
-			t137 := int64(load64(mem, uint64(uint32(v3))+1808))
-			v4 = t137
+			t147 := int64(load64(mem, uint64(uint32(v3))+1808))
+			v4 = t147
 			if v4 == i64(-1) {
 				goto l46
 			}
-			t138 := int32(mem[uint64(uint32(v3))+1824])
-			v11 = t138
+			t148 := int32(mem[uint64(uint32(v3))+1824])
+			v13 = t148
 			v9 = i32(1)
 			v10 = i32(1)
 			{
-				t139 := int32(load32(mem, uint64(uint32(v3))+824))
-				v8 = t139
+				t149 := int32(load32(mem, uint64(uint32(v3))+824))
+				v8 = t149
 				if v8 == 0 {
 					goto l47
 				}
 				v10 = i32(0)
-				t140 := int32(load32(mem, uint64(uint32(v8))+8))
-				if t140 != i32(2) {
+				t150 := int32(load32(mem, uint64(uint32(v8))+8))
+				if t150 != i32(2) {
 					goto l47
 				}
-				t141 := int32(mem[uint64(uint32(v8))+13])
-				if t141 != 0 {
+				t151 := int32(mem[uint64(uint32(v8))+13])
+				if t151 != 0 {
 					goto l47
 				}
-				t142 := int64(load64(mem, uint32(v8+i32(1464))))
-				var p143 int32
-				if t142 == 0 {
-					p143 = 1
+				t152 := int64(load64(mem, uint32(v8+i32(1464))))
+				var p153 int32
+				if t152 == 0 {
+					p153 = 1
 				}
-				v10 = p143
+				v10 = p153
 			}
 		l47:
 			;
-			var p144 int32
-			if v11&i32(255) != i32(1) {
-				p144 = 1
+			var p154 int32
+			if v13&i32(255) != i32(1) {
+				p154 = 1
 			}
-			v8 = p144 & v10
+			v8 = p154 & v10
 			{
-				t145 := int32(load32(mem, uint32(v3+i32(828))))
-				v10 = t145
+				t155 := int32(load32(mem, uint32(v3+i32(828))))
+				v10 = t155
 				if v10 == 0 {
 					goto l48
 				}
 				v9 = i32(0)
-				t146 := int32(load32(mem, uint64(uint32(v10))+8))
-				if t146 != i32(2) {
+				t156 := int32(load32(mem, uint64(uint32(v10))+8))
+				if t156 != i32(2) {
 					goto l48
 				}
-				t147 := int32(mem[uint64(uint32(v10))+13])
-				if t147 != 0 {
+				t157 := int32(mem[uint64(uint32(v10))+13])
+				if t157 != 0 {
 					goto l48
 				}
-				t148 := int64(load64(mem, uint32(v10+i32(1464))))
-				var p149 int32
-				if t148 == 0 {
-					p149 = 1
+				t158 := int64(load64(mem, uint32(v10+i32(1464))))
+				var p159 int32
+				if t158 == 0 {
+					p159 = 1
 				}
-				v9 = p149
+				v9 = p159
 			}
 		l48:
 			v8 = v8 & v9
 			{
 				{
-					t150 := int32(load32(mem, uint64(uint32(v3))+832))
-					v10 = t150
+					t160 := int32(load32(mem, uint64(uint32(v3))+832))
+					v10 = t160
 					if v10 != 0 {
 						goto l49
 					}
@@ -28861,121 +28892,121 @@ l1:
 				}
 			l49:
 				v9 = i32(0)
-				t151 := int32(load32(mem, uint64(uint32(v10))+8))
-				if t151 != i32(2) {
+				t161 := int32(load32(mem, uint64(uint32(v10))+8))
+				if t161 != i32(2) {
 					goto l50
 				}
-				t152 := int32(mem[uint64(uint32(v10))+13])
-				if t152 != 0 {
+				t162 := int32(mem[uint64(uint32(v10))+13])
+				if t162 != 0 {
 					goto l50
 				}
-				t153 := int64(load64(mem, uint32(v10+i32(1464))))
-				var p154 int32
-				if t153 == 0 {
-					p154 = 1
+				t163 := int64(load64(mem, uint32(v10+i32(1464))))
+				var p164 int32
+				if t163 == 0 {
+					p164 = 1
 				}
-				v9 = p154
+				v9 = p164
 			}
 		l50:
 			v9 = v8 & v9
-			p155 := i64(250000)
+			p165 := i64(250000)
 			if v9 != 0 {
-				p155 = i64(1000000)
+				p165 = i64(1000000)
 			}
-			p156 := i64(1000000)
+			p166 := i64(1000000)
 			if v9 != 0 {
-				p156 = i64(10000000)
+				p166 = i64(10000000)
 			}
-			t157 := int64(load64(mem, uint64(uint32(v3))+1816))
-			p158 := p156
-			if uint64(t157) > uint64(v1) {
-				p158 = p155
+			t167 := int64(load64(mem, uint64(uint32(v3))+1816))
+			p168 := p166
+			if uint64(t167) > uint64(v1) {
+				p168 = p165
 			}
-			if uint64(p158+v4) <= uint64(v1) {
+			if uint64(p168+v4) <= uint64(v1) {
 				goto l46
 			}
-			v12 = v3 + i32(48)
-			t159 := int32(load32(mem, uint64(uint32(v3))+48))
-			v16 = t159
+			v14 = v3 + i32(48)
+			t169 := int32(load32(mem, uint64(uint32(v3))+48))
+			v17 = t169
 			goto l51
 		}
 	l46:
 		v18 = i32(0)
 		v8 = i32(0)
 		{
-			t160 := int32(load32(mem, uint64(uint32(v3))+48))
-			v16 = t160
-			if v16 == 0 {
+			t170 := int32(load32(mem, uint64(uint32(v3))+48))
+			v17 = t170
+			if v17 == 0 {
 				goto l52
 			}
-			v19 = v16 & i32(1)
-			if v16 != i32(1) {
+			v19 = v17 & i32(1)
+			if v17 != i32(1) {
 				goto l53
 			}
 			v8 = i32(0)
 			v10 = i32(0)
-			v11 = i32(0)
+			v13 = i32(0)
 			goto l54
 		l53:
 			v9 = v0 + i32(-1724)
-			v15 = v16 & i32(-2)
+			v16 = v17 & i32(-2)
 			v8 = i32(0)
 			v10 = i32(0)
-			v11 = i32(0)
+			v13 = i32(0)
 		l57:
 			{
 				{
-					t161 := int32(load32(mem, uint32(v9)))
-					v12 = t161
-					t162 := int32(load32(mem, uint32(v12+i32(572))))
-					if t162 == 0 {
+					t171 := int32(load32(mem, uint32(v9)))
+					v14 = t171
+					t172 := int32(load32(mem, uint32(v14+i32(572))))
+					if t172 == 0 {
 						goto l55
 					}
-					t163 := v10
-					v14 = v10 + i32(1)
-					t164 := int32(load32(mem, uint64(uint32(v12))+308))
-					t165 := v14
-					v12 = t164
-					p166 := t165
-					if v12 != 0 {
-						p166 = t163
+					t173 := v10
+					v12 = v10 + i32(1)
+					t174 := int32(load32(mem, uint64(uint32(v14))+308))
+					t175 := v12
+					v14 = t174
+					p176 := t175
+					if v14 != 0 {
+						p176 = t173
 					}
-					v10 = p166
-					p167 := v14
-					if v12 != 0 {
-						p167 = v8
+					v10 = p176
+					p177 := v12
+					if v14 != 0 {
+						p177 = v8
 					}
-					v8 = p167
+					v8 = p177
 				}
 			l55:
 				{
-					t168 := int32(load32(mem, uint32(v9+i32(4))))
-					v12 = t168
-					t169 := int32(load32(mem, uint32(v12+i32(572))))
-					if t169 == 0 {
+					t178 := int32(load32(mem, uint32(v9+i32(4))))
+					v14 = t178
+					t179 := int32(load32(mem, uint32(v14+i32(572))))
+					if t179 == 0 {
 						goto l56
 					}
-					t170 := v10
-					v14 = v10 + i32(1)
-					t171 := int32(load32(mem, uint64(uint32(v12))+308))
-					t172 := v14
-					v12 = t171
-					p173 := t172
-					if v12 != 0 {
-						p173 = t170
+					t180 := v10
+					v12 = v10 + i32(1)
+					t181 := int32(load32(mem, uint64(uint32(v14))+308))
+					t182 := v12
+					v14 = t181
+					p183 := t182
+					if v14 != 0 {
+						p183 = t180
 					}
-					v10 = p173
-					p174 := v14
-					if v12 != 0 {
-						p174 = v8
+					v10 = p183
+					p184 := v12
+					if v14 != 0 {
+						p184 = v8
 					}
-					v8 = p174
+					v8 = p184
 				}
 			l56:
 				v9 = v9 + i32(8)
-				t175 := v15
-				v11 = v11 + i32(2)
-				if t175 != v11 {
+				t185 := v16
+				v13 = v13 + i32(2)
+				if t185 != v13 {
 					goto l57
 				}
 			}
@@ -28983,63 +29014,63 @@ l1:
 			if v19 == 0 {
 				goto l52
 			}
-			t176 := int32(load32(mem, uint32(v3+v11<<2+i32(52))))
-			v9 = t176
-			t177 := int32(load32(mem, uint32(v9+i32(572))))
-			if t177 == 0 {
+			t186 := int32(load32(mem, uint32(v3+v13<<2+i32(52))))
+			v9 = t186
+			t187 := int32(load32(mem, uint32(v9+i32(572))))
+			if t187 == 0 {
 				goto l52
 			}
-			t178 := int32(load32(mem, uint64(uint32(v9))+308))
-			p179 := v10 + i32(1)
-			if t178 != 0 {
-				p179 = v8
+			t188 := int32(load32(mem, uint64(uint32(v9))+308))
+			p189 := v10 + i32(1)
+			if t188 != 0 {
+				p189 = v8
 			}
-			v8 = p179
+			v8 = p189
 		}
 	l52:
-		v12 = v3 + i32(48)
+		v14 = v3 + i32(48)
 		{
-			t180 := int32(load32(mem, uint32(v3+i32(36))))
-			if uint32(t180) <= uint32(v8) {
+			t190 := int32(load32(mem, uint32(v3+i32(36))))
+			if uint32(t190) <= uint32(v8) {
 				goto l58
 			}
-			t181 := int32(load32(mem, uint64(uint32(v3))+1828))
-			v18 = t181 + i32(1)
+			t191 := int32(load32(mem, uint64(uint32(v3))+1828))
+			v18 = t191 + i32(1)
 		}
 	l58:
 		mem[uint64(uint32(v3))+1824] = byte(i32(0))
 		store64(mem, uint64(uint32(v3))+1808, uint64(v1))
 		store32(mem, uint64(uint32(v3))+1828, uint32(v18))
 	l51:
-		if v16 == 0 {
+		if v17 == 0 {
 			goto l59
 		}
 		v10 = v0 + i32(-1724)
-		v11 = i32(0)
+		v13 = i32(0)
 	l68:
 		{
 			{
 				{
 					{
-						t182 := int32(load32(mem, uint32(v10)))
-						v9 = t182
-						t183 := int32(mem[uint64(uint32(v9))+305])
-						if t183 != 0 {
+						t192 := int32(load32(mem, uint32(v10)))
+						v9 = t192
+						t193 := int32(mem[uint64(uint32(v9))+305])
+						if t193 != 0 {
 							goto l60
 						}
-						t184 := int32(load32(mem, uint64(uint32(v9))+308))
-						v8 = t184
+						t194 := int32(load32(mem, uint64(uint32(v9))+308))
+						v8 = t194
 						goto l61
 					}
 				l60:
-					t185 := int64(load64(mem, uint64(uint32(v9))+520))
-					if uint64(t185) > uint64(v1) {
+					t195 := int64(load64(mem, uint64(uint32(v9))+520))
+					if uint64(t195) > uint64(v1) {
 						goto l62
 					}
-					t186 := int32(load32(mem, uint64(uint32(v9))+308))
-					t187 := v9
-					v8 = t186 + i32(1)
-					store32(mem, uint64(uint32(t187))+308, uint32(v8))
+					t196 := int32(load32(mem, uint64(uint32(v9))+308))
+					t197 := v9
+					v8 = t196 + i32(1)
+					store32(mem, uint64(uint32(t197))+308, uint32(v8))
 					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(71556)), uint32(i32(196)))
 				}
 			l61:
@@ -29050,16 +29081,16 @@ l1:
 							goto l63
 						}
 						{
-							t188 := int32(mem[uint64(uint32(v9))+306])
-							if t188 == 0 {
+							t198 := int32(mem[uint64(uint32(v9))+306])
+							if t198 == 0 {
 								goto l64
 							}
-							t189 := int32(load32(mem, uint64(uint32(v3))+4))
-							t190 := int32(load32(mem, uint64(uint32(t189))+8))
-							m.t0[uint(t190)].(func(int32, int32))(v3, v9)
+							t199 := int32(load32(mem, uint64(uint32(v3))+4))
+							t200 := int32(load32(mem, uint64(uint32(t199))+8))
+							m.t0[uint(t200)].(func(int32, int32))(v3, v9)
 							mem = m.memory
-							t191 := int32(load32(mem, uint64(uint32(v9))+308))
-							v8 = t191
+							t201 := int32(load32(mem, uint64(uint32(v9))+308))
+							v8 = t201
 						}
 					l64:
 						store16(mem, uint64(uint32(v9))+305, uint16(i32(0)))
@@ -29071,38 +29102,38 @@ l1:
 						if v8 == 0 {
 							goto l63
 						}
-						t192 := int32(load32(mem, uint32(v9+i32(572))))
-						if t192 != 0 {
+						t202 := int32(load32(mem, uint32(v9+i32(572))))
+						if t202 != 0 {
 							goto l65
 						}
 						v4 = i64(500000)
 					}
 				l63:
-					t193 := int64(load64(mem, uint64(uint32(v9))+512))
-					v13 = t193
-					if v13 == i64(-1) {
+					t203 := int64(load64(mem, uint64(uint32(v9))+512))
+					v11 = t203
+					if v11 == i64(-1) {
 						goto l65
 					}
-					t194 := int64(load64(mem, uint64(uint32(v3))+1808))
-					if uint64(v13+v4) > uint64(t194) {
+					t204 := int64(load64(mem, uint64(uint32(v3))+1808))
+					if uint64(v11+v4) > uint64(t204) {
 						goto l62
 					}
 				}
 			l65:
 				{
-					t195 := m._rlk_witness_is_alias(v6, v9)
+					t205 := m._rlk_witness_is_alias(v6, v9)
 					mem = m.memory
-					if t195 == 0 {
+					if t205 == 0 {
 						goto l66
 					}
 					{
-						t196 := int32(mem[uint64(uint32(v9))+306])
-						if t196 == 0 {
+						t206 := int32(mem[uint64(uint32(v9))+306])
+						if t206 == 0 {
 							goto l67
 						}
-						t197 := int32(load32(mem, uint64(uint32(v3))+4))
-						t198 := int32(load32(mem, uint64(uint32(t197))+8))
-						m.t0[uint(t198)].(func(int32, int32))(v3, v9)
+						t207 := int32(load32(mem, uint64(uint32(v3))+4))
+						t208 := int32(load32(mem, uint64(uint32(t207))+8))
+						m.t0[uint(t208)].(func(int32, int32))(v3, v9)
 						mem = m.memory
 					}
 				l67:
@@ -29112,27 +29143,27 @@ l1:
 			l66:
 				store64(mem, uint64(uint32(v9))+512, uint64(v1))
 				store16(mem, uint64(uint32(v9))+305, uint16(i32(257)))
-				t199 := int32(load32(mem, uint32(v3)))
-				t200 := int64(load32(mem, uint32(t199+i32(20))))
-				t201 := v9
-				v4 = v1 + t200*i64(1000)
-				p202 := v4
+				t209 := int32(load32(mem, uint32(v3)))
+				t210 := int64(load32(mem, uint32(t209+i32(20))))
+				t211 := v9
+				v4 = v1 + t210*i64(1000)
+				p212 := v4
 				if uint64(v4) < uint64(v1) {
-					p202 = i64(-1)
+					p212 = i64(-1)
 				}
-				store64(mem, uint64(uint32(t201))+520, uint64(p202))
-				t203 := int32(load32(mem, uint64(uint32(v3))+4))
-				t204 := int32(load32(mem, uint64(uint32(t203))+4))
-				m.t0[uint(t204)].(func(int32, int32))(v3, v9)
+				store64(mem, uint64(uint32(t211))+520, uint64(p212))
+				t213 := int32(load32(mem, uint64(uint32(v3))+4))
+				t214 := int32(load32(mem, uint64(uint32(t213))+4))
+				m.t0[uint(t214)].(func(int32, int32))(v3, v9)
 				mem = m.memory
 			}
 		l62:
 			v10 = v10 + i32(4)
-			v11 = v11 + i32(1)
-			t205 := int32(load32(mem, uint32(v12)))
-			t206 := v11
-			v9 = t205
-			if uint32(t206) < uint32(v9) {
+			v13 = v13 + i32(1)
+			t215 := int32(load32(mem, uint32(v14)))
+			t216 := v13
+			v9 = t215
+			if uint32(t216) < uint32(v9) {
 				goto l68
 			}
 		}
@@ -29140,35 +29171,35 @@ l1:
 			goto l59
 		}
 		v10 = v0 + i32(-1724)
-		v14 = i32(0)
+		v12 = i32(0)
 		v6 = i32(0)
-		v11 = i32(0)
+		v13 = i32(0)
 	l70:
 		{
-			t207 := int32(load32(mem, uint32(v10)))
-			v8 = t207
-			t208 := int32(mem[uint64(uint32(v8))+305])
-			v12 = t208
+			t217 := int32(load32(mem, uint32(v10)))
+			v8 = t217
+			t218 := int32(mem[uint64(uint32(v8))+305])
+			v14 = t218
 			{
-				t209 := int32(load32(mem, uint32(v8+i32(572))))
-				if t209 == 0 {
+				t219 := int32(load32(mem, uint32(v8+i32(572))))
+				if t219 == 0 {
 					goto l69
 				}
-				t210 := int32(load32(mem, uint64(uint32(v8))+308))
-				if t210 != 0 {
+				t220 := int32(load32(mem, uint64(uint32(v8))+308))
+				if t220 != 0 {
 					goto l69
 				}
-				t211 := int32(load32(mem, uint32(v8+i32(576))))
-				v8 = t211
-				p212 := v6
+				t221 := int32(load32(mem, uint32(v8+i32(576))))
+				v8 = t221
+				p222 := v6
 				if uint32(v8) > uint32(v6) {
-					p212 = v8
+					p222 = v8
 				}
-				v6 = p212
-				v14 = v14 + i32(1)
+				v6 = p222
+				v12 = v12 + i32(1)
 			}
 		l69:
-			v11 = v11 + v12
+			v13 = v13 + v14
 			v10 = v10 + i32(4)
 			v9 = v9 + i32(-1)
 			if v9 != 0 {
@@ -29177,104 +29208,104 @@ l1:
 			goto l71
 		}
 	l59:
-		v14 = i32(0)
-		v11 = i32(0)
+		v12 = i32(0)
+		v13 = i32(0)
 		v6 = i32(0)
 	l71:
 		v10 = i32(1)
 		{
-			t213 := int32(load32(mem, uint32(v3+i32(36))))
-			t214 := v6
-			v8 = t213
+			t223 := int32(load32(mem, uint32(v3+i32(36))))
+			t224 := v6
+			v8 = t223
 			v4 = int64(uint32(v8))
-			v13 = v4 - int64(uint32(v14))
-			p215 := v13
-			if uint64(v13) > uint64(v4) {
-				p215 = i64(0)
+			v11 = v4 - int64(uint32(v12))
+			p225 := v11
+			if uint64(v11) > uint64(v4) {
+				p225 = i64(0)
 			}
-			v9 = int32(p215)
-			p216 := v9
+			v9 = int32(p225)
+			p226 := v9
 			if uint32(v6) < uint32(v9) {
-				p216 = t214
+				p226 = t224
 			}
-			t217 := int32(load32(mem, uint64(uint32(v3))+1828))
-			p218 := v9
-			if uint32(t217) < uint32(i32(10)) {
-				p218 = p216
+			t227 := int32(load32(mem, uint64(uint32(v3))+1828))
+			p228 := v9
+			if uint32(t227) < uint32(i32(10)) {
+				p228 = p226
 			}
-			v9 = p218
+			v9 = p228
 			if v9 == 0 {
 				goto l72
 			}
-			if uint32(v14) <= uint32(int32(uint32(v8)>>1)) {
+			if uint32(v12) <= uint32(int32(uint32(v8)>>1)) {
 				goto l72
 			}
-			t219 := int32(load32(mem, uint64(uint32(v3))+4))
-			t220 := int32(load32(mem, uint64(uint32(t219))+20))
-			m.t0[uint(t220)].(func(int32, int32))(v3, v9)
+			t229 := int32(load32(mem, uint64(uint32(v3))+4))
+			t230 := int32(load32(mem, uint64(uint32(t229))+20))
+			m.t0[uint(t230)].(func(int32, int32))(v3, v9)
 			mem = m.memory
 		}
 	l72:
 		{
-			if v11 != 0 {
+			if v13 != 0 {
 				goto l73
 			}
-			t221 := int32(load32(mem, uint64(uint32(v3))+36))
-			var p222 int32
-			if uint32(v14) > uint32(int32(uint32(t221)>>1)) {
-				p222 = 1
+			t231 := int32(load32(mem, uint64(uint32(v3))+36))
+			var p232 int32
+			if uint32(v12) > uint32(int32(uint32(t231)>>1)) {
+				p232 = 1
 			}
-			v10 = p222
+			v10 = p232
 		}
 	l73:
-		p223 := i64(-1)
-		if v11 != 0 {
-			p223 = v1 + i64(250000)
+		p233 := i64(-1)
+		if v13 != 0 {
+			p233 = v1 + i64(250000)
 		}
-		v4 = p223
+		v4 = p233
 		{
-			t224 := int32(load32(mem, uint32(v5)))
-			v9 = t224
+			t234 := int32(load32(mem, uint32(v5)))
+			v9 = t234
 			if v9 == 0 {
 				goto l74
 			}
 			v8 = v9 + i32(1464)
-			t225 := int64(load64(mem, uint32(v8)))
-			v13 = t225
-			if v13 == 0 {
+			t235 := int64(load64(mem, uint32(v8)))
+			v11 = t235
+			if v11 == 0 {
 				goto l74
 			}
 			{
-				t226 := v10
-				var p227 int32
-				if uint64(v13) > uint64(v1) {
-					p227 = 1
+				t236 := v10
+				var p237 int32
+				if uint64(v11) > uint64(v1) {
+					p237 = 1
 				}
-				if t226&p227 != 0 {
+				if t236&p237 != 0 {
 					goto l75
 				}
-				t228 := int32(load32(mem, uint64(uint32(v9))+1432))
-				v11 = t228
-				t229 := int32(mem[uint32(v9+i32(1436))])
-				t230 := int32(load32(mem, uint64(uint32(v11))+4))
-				t231 := int32(load32(mem, uint64(uint32(t230))+16))
-				m.t0[uint(t231)].(func(int32, int32, int32))(v11, t229, v2+i32(24))
+				t238 := int32(load32(mem, uint64(uint32(v9))+1432))
+				v13 = t238
+				t239 := int32(mem[uint32(v9+i32(1436))])
+				t240 := int32(load32(mem, uint64(uint32(v13))+4))
+				t241 := int32(load32(mem, uint64(uint32(t240))+16))
+				m.t0[uint(t241)].(func(int32, int32, int32))(v13, t239, v2+i32(24))
 				mem = m.memory
 				store64(mem, uint32(v8+i32(8)), uint64(i64(0)))
 				store64(mem, uint32(v8), uint64(i64(0)))
 				mem[uint32(v9+i32(1438))] = byte(i32(1))
 				{
-					t232 := int32(mem[uint32(v9+i32(1437))])
-					if t232 != 0 {
+					t242 := int32(mem[uint32(v9+i32(1437))])
+					if t242 != 0 {
 						goto l76
 					}
-					t233 := int32(load32(mem, uint32(v9)))
-					v8 = t233
-					t234 := int32(load32(mem, uint64(uint32(v8))+4))
-					t235 := int32(load32(mem, uint64(uint32(v9))+4))
-					t236 := int32(load32(mem, uint32(v8)))
-					t237 := int32(load32(mem, uint64(uint32(t236))+28))
-					m.t0[uint(t237)].(func(int32, int32))(t234, t235)
+					t243 := int32(load32(mem, uint32(v9)))
+					v8 = t243
+					t244 := int32(load32(mem, uint64(uint32(v8))+4))
+					t245 := int32(load32(mem, uint64(uint32(v9))+4))
+					t246 := int32(load32(mem, uint32(v8)))
+					t247 := int32(load32(mem, uint64(uint32(t246))+28))
+					m.t0[uint(t247)].(func(int32, int32))(t244, t245)
 					mem = m.memory
 				}
 			l76:
@@ -29284,56 +29315,56 @@ l1:
 				goto l74
 			}
 		l75:
-			p238 := v13
-			if uint64(v4) < uint64(v13) {
-				p238 = v4
+			p248 := v11
+			if uint64(v4) < uint64(v11) {
+				p248 = v4
 			}
-			v4 = p238
+			v4 = p248
 		}
 	l74:
 		{
-			t239 := int32(load32(mem, uint32(v3+i32(828))))
-			v9 = t239
+			t249 := int32(load32(mem, uint32(v3+i32(828))))
+			v9 = t249
 			if v9 == 0 {
 				goto l77
 			}
 			v8 = v9 + i32(1464)
-			t240 := int64(load64(mem, uint32(v8)))
-			v13 = t240
-			if v13 == 0 {
+			t250 := int64(load64(mem, uint32(v8)))
+			v11 = t250
+			if v11 == 0 {
 				goto l77
 			}
 			{
-				t241 := v10
-				var p242 int32
-				if uint64(v13) > uint64(v1) {
-					p242 = 1
+				t251 := v10
+				var p252 int32
+				if uint64(v11) > uint64(v1) {
+					p252 = 1
 				}
-				if t241&p242 != 0 {
+				if t251&p252 != 0 {
 					goto l78
 				}
-				t243 := int32(load32(mem, uint64(uint32(v9))+1432))
-				v11 = t243
-				t244 := int32(mem[uint32(v9+i32(1436))])
-				t245 := int32(load32(mem, uint64(uint32(v11))+4))
-				t246 := int32(load32(mem, uint64(uint32(t245))+16))
-				m.t0[uint(t246)].(func(int32, int32, int32))(v11, t244, v2+i32(24))
+				t253 := int32(load32(mem, uint64(uint32(v9))+1432))
+				v13 = t253
+				t254 := int32(mem[uint32(v9+i32(1436))])
+				t255 := int32(load32(mem, uint64(uint32(v13))+4))
+				t256 := int32(load32(mem, uint64(uint32(t255))+16))
+				m.t0[uint(t256)].(func(int32, int32, int32))(v13, t254, v2+i32(24))
 				mem = m.memory
 				store64(mem, uint32(v8+i32(8)), uint64(i64(0)))
 				store64(mem, uint32(v8), uint64(i64(0)))
 				mem[uint32(v9+i32(1438))] = byte(i32(1))
 				{
-					t247 := int32(mem[uint32(v9+i32(1437))])
-					if t247 != 0 {
+					t257 := int32(mem[uint32(v9+i32(1437))])
+					if t257 != 0 {
 						goto l79
 					}
-					t248 := int32(load32(mem, uint32(v9)))
-					v8 = t248
-					t249 := int32(load32(mem, uint64(uint32(v8))+4))
-					t250 := int32(load32(mem, uint64(uint32(v9))+4))
-					t251 := int32(load32(mem, uint32(v8)))
-					t252 := int32(load32(mem, uint64(uint32(t251))+28))
-					m.t0[uint(t252)].(func(int32, int32))(t249, t250)
+					t258 := int32(load32(mem, uint32(v9)))
+					v8 = t258
+					t259 := int32(load32(mem, uint64(uint32(v8))+4))
+					t260 := int32(load32(mem, uint64(uint32(v9))+4))
+					t261 := int32(load32(mem, uint32(v8)))
+					t262 := int32(load32(mem, uint64(uint32(t261))+28))
+					m.t0[uint(t262)].(func(int32, int32))(t259, t260)
 					mem = m.memory
 				}
 			l79:
@@ -29343,56 +29374,56 @@ l1:
 				goto l77
 			}
 		l78:
-			p253 := v13
-			if uint64(v4) < uint64(v13) {
-				p253 = v4
+			p263 := v11
+			if uint64(v4) < uint64(v11) {
+				p263 = v4
 			}
-			v4 = p253
+			v4 = p263
 		}
 	l77:
 		{
-			t254 := int32(load32(mem, uint64(uint32(v3))+832))
-			v9 = t254
+			t264 := int32(load32(mem, uint64(uint32(v3))+832))
+			v9 = t264
 			if v9 == 0 {
 				goto l80
 			}
 			v8 = v9 + i32(1464)
-			t255 := int64(load64(mem, uint32(v8)))
-			v13 = t255
-			if v13 == 0 {
+			t265 := int64(load64(mem, uint32(v8)))
+			v11 = t265
+			if v11 == 0 {
 				goto l80
 			}
 			{
-				t256 := v10
-				var p257 int32
-				if uint64(v13) > uint64(v1) {
-					p257 = 1
+				t266 := v10
+				var p267 int32
+				if uint64(v11) > uint64(v1) {
+					p267 = 1
 				}
-				if t256&p257 != 0 {
+				if t266&p267 != 0 {
 					goto l81
 				}
-				t258 := int32(load32(mem, uint64(uint32(v9))+1432))
-				v10 = t258
-				t259 := int32(mem[uint32(v9+i32(1436))])
-				t260 := int32(load32(mem, uint64(uint32(v10))+4))
-				t261 := int32(load32(mem, uint64(uint32(t260))+16))
-				m.t0[uint(t261)].(func(int32, int32, int32))(v10, t259, v2+i32(24))
+				t268 := int32(load32(mem, uint64(uint32(v9))+1432))
+				v10 = t268
+				t269 := int32(mem[uint32(v9+i32(1436))])
+				t270 := int32(load32(mem, uint64(uint32(v10))+4))
+				t271 := int32(load32(mem, uint64(uint32(t270))+16))
+				m.t0[uint(t271)].(func(int32, int32, int32))(v10, t269, v2+i32(24))
 				mem = m.memory
 				store64(mem, uint32(v8+i32(8)), uint64(i64(0)))
 				store64(mem, uint32(v8), uint64(i64(0)))
 				mem[uint32(v9+i32(1438))] = byte(i32(1))
 				{
-					t262 := int32(mem[uint32(v9+i32(1437))])
-					if t262 != 0 {
+					t272 := int32(mem[uint32(v9+i32(1437))])
+					if t272 != 0 {
 						goto l82
 					}
-					t263 := int32(load32(mem, uint32(v9)))
-					v10 = t263
-					t264 := int32(load32(mem, uint64(uint32(v10))+4))
-					t265 := int32(load32(mem, uint64(uint32(v9))+4))
-					t266 := int32(load32(mem, uint32(v10)))
-					t267 := int32(load32(mem, uint64(uint32(t266))+28))
-					m.t0[uint(t267)].(func(int32, int32))(t264, t265)
+					t273 := int32(load32(mem, uint32(v9)))
+					v10 = t273
+					t274 := int32(load32(mem, uint64(uint32(v10))+4))
+					t275 := int32(load32(mem, uint64(uint32(v9))+4))
+					t276 := int32(load32(mem, uint32(v10)))
+					t277 := int32(load32(mem, uint64(uint32(t276))+28))
+					m.t0[uint(t277)].(func(int32, int32))(t274, t275)
 					mem = m.memory
 				}
 			l82:
@@ -29402,86 +29433,86 @@ l1:
 				goto l80
 			}
 		l81:
-			p268 := v13
-			if uint64(v4) < uint64(v13) {
-				p268 = v4
+			p278 := v11
+			if uint64(v4) < uint64(v11) {
+				p278 = v4
 			}
-			v4 = p268
+			v4 = p278
 		}
 	l80:
-		t269 := int32(mem[uint64(uint32(v0))+24])
-		if t269 != 0 {
+		t279 := int32(mem[uint64(uint32(v0))+24])
+		if t279 != 0 {
 			goto l12
 		}
-		t270 := int32(load32(mem, uint32(v3)))
-		v9 = t270 + i32(96)
+		t280 := int32(load32(mem, uint32(v3)))
+		v9 = t280 + i32(96)
 		{
-			t271 := int64(load64(mem, uint64(uint32(v3))+1808))
-			v13 = t271
-			if v13 == i64(-1) {
+			t281 := int64(load64(mem, uint64(uint32(v3))+1808))
+			v11 = t281
+			if v11 == i64(-1) {
 				goto l83
 			}
-			t272 := int32(mem[uint64(uint32(v3))+1824])
-			v12 = t272
+			t282 := int32(mem[uint64(uint32(v3))+1824])
+			v14 = t282
 			v10 = i32(1)
 			v8 = i32(1)
 			{
-				t273 := int32(load32(mem, uint64(uint32(v3))+824))
-				v11 = t273
-				if v11 == 0 {
+				t283 := int32(load32(mem, uint64(uint32(v3))+824))
+				v13 = t283
+				if v13 == 0 {
 					goto l84
 				}
 				v8 = i32(0)
-				t274 := int32(load32(mem, uint64(uint32(v11))+8))
-				if t274 != i32(2) {
+				t284 := int32(load32(mem, uint64(uint32(v13))+8))
+				if t284 != i32(2) {
 					goto l84
 				}
-				t275 := int32(mem[uint64(uint32(v11))+13])
-				if t275 != 0 {
+				t285 := int32(mem[uint64(uint32(v13))+13])
+				if t285 != 0 {
 					goto l84
 				}
-				t276 := int64(load64(mem, uint32(v11+i32(1464))))
-				var p277 int32
-				if t276 == 0 {
-					p277 = 1
+				t286 := int64(load64(mem, uint32(v13+i32(1464))))
+				var p287 int32
+				if t286 == 0 {
+					p287 = 1
 				}
-				v8 = p277
+				v8 = p287
 			}
 		l84:
 			;
-			var p278 int32
-			if v12&i32(255) != i32(1) {
-				p278 = 1
+			var p288 int32
+			if v14&i32(255) != i32(1) {
+				p288 = 1
 			}
-			v11 = p278 & v8
+			v13 = p288 & v8
 			{
-				t279 := int32(load32(mem, uint64(uint32(v3))+828))
-				v8 = t279
+				t289 := int32(load32(mem, uint64(uint32(v3))+828))
+				v8 = t289
 				if v8 == 0 {
 					goto l85
 				}
 				v10 = i32(0)
-				t280 := int32(load32(mem, uint64(uint32(v8))+8))
-				if t280 != i32(2) {
+				t290 := int32(load32(mem, uint64(uint32(v8))+8))
+				if t290 != i32(2) {
 					goto l85
 				}
-				t281 := int32(mem[uint64(uint32(v8))+13])
-				if t281 != 0 {
+				t291 := int32(mem[uint64(uint32(v8))+13])
+				if t291 != 0 {
 					goto l85
 				}
-				t282 := int64(load64(mem, uint32(v8+i32(1464))))
-				var p283 int32
-				if t282 == 0 {
-					p283 = 1
+				t292 := int64(load64(mem, uint32(v8+i32(1464))))
+				var p293 int32
+				if t292 == 0 {
+					p293 = 1
 				}
-				v10 = p283
+				v10 = p293
 			}
 		l85:
-			v11 = v11 & v10
+			v13 = v13 & v10
 			{
 				{
-					t284 := int32(load32(mem, uint64(uint32(v3))+832))
-					v8 = t284
+					t294 := int32(load32(mem, uint64(uint32(v3))+832))
+					v8 = t294
 					if v8 != 0 {
 						goto l86
 					}
@@ -29490,50 +29521,50 @@ l1:
 				}
 			l86:
 				v10 = i32(0)
-				t285 := int32(load32(mem, uint64(uint32(v8))+8))
-				if t285 != i32(2) {
+				t295 := int32(load32(mem, uint64(uint32(v8))+8))
+				if t295 != i32(2) {
 					goto l87
 				}
-				t286 := int32(mem[uint64(uint32(v8))+13])
-				if t286 != 0 {
+				t296 := int32(mem[uint64(uint32(v8))+13])
+				if t296 != 0 {
 					goto l87
 				}
-				t287 := int64(load64(mem, uint32(v8+i32(1464))))
-				var p288 int32
-				if t287 == 0 {
-					p288 = 1
+				t297 := int64(load64(mem, uint32(v8+i32(1464))))
+				var p298 int32
+				if t297 == 0 {
+					p298 = 1
 				}
-				v10 = p288
+				v10 = p298
 			}
 		l87:
-			v10 = v11 & v10
+			v10 = v13 & v10
 			{
-				t289 := int64(load64(mem, uint64(uint32(v3))+1816))
-				if uint64(t289) > uint64(v1) {
+				t299 := int64(load64(mem, uint64(uint32(v3))+1816))
+				if uint64(t299) > uint64(v1) {
 					goto l88
 				}
-				p290 := i64(1000000)
+				p300 := i64(1000000)
 				if v10 != 0 {
-					p290 = i64(10000000)
+					p300 = i64(10000000)
 				}
-				v1 = p290 + v13
+				v1 = p300 + v11
 				goto l83
 			}
 		l88:
-			p291 := i64(250000)
+			p301 := i64(250000)
 			if v10 != 0 {
-				p291 = i64(1000000)
+				p301 = i64(1000000)
 			}
-			v1 = p291 + v13
+			v1 = p301 + v11
 		}
 	l83:
-		t293 := v9
-		t294 := v0
-		p292 := v1
+		t303 := v9
+		t304 := v0
+		p302 := v1
 		if uint64(v4) < uint64(v1) {
-			p292 = v4
+			p302 = v4
 		}
-		m._rlk_timer_set(t293, t294, p292)
+		m._rlk_timer_set(t303, t304, p302)
 	}
 l12:
 	m.___stack_pointer = v2 + i32(224)
