@@ -5,6 +5,9 @@
 #include "lock.h"
 #include "overlap.h"
 
+/* How soon a node that is too busy to leave is checked again. */
+#define BUSY_US 1000
+
 /* A server that has been given a new address goes on voting under the old one until that leaves.
  * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
 static unsigned find_heir(const struct rlk_node *node)
@@ -34,6 +37,16 @@ static void inherit(struct rlk_lists *lists, unsigned node, unsigned heir)
 	}
 }
 
+/* An abandoned attempt releases its key only where it has a claim. */
+static void pass_claim(struct rlk_claim *claims, unsigned node, unsigned heir)
+{
+	if (heir != RLK_NODES_MAX && claims[node].state != RLK_CLAIM_NONE &&
+	    claims[heir].state == RLK_CLAIM_NONE) {
+		claims[heir].state = RLK_CLAIM_ASKED;
+	}
+	claims[node] = (struct rlk_claim){0};
+}
+
 /* Forget the node in this lock. The node's keys have expired, since they were not extended after it
  * left the lists; or they now count for its heir. Its vote in lock->round stays: that round may
  * still go by the old lists. */
@@ -43,7 +56,7 @@ static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 
 	lock->votes[node] = (struct rlk_vote_note){.remaining_ms = -1};
 	if (lock->attempt != NULL) {
-		lock->attempt->claims[node] = (struct rlk_claim){0};
+		pass_claim(lock->attempt->claims, node, heir);
 		lock->attempt->absent &= others;
 		lock->attempt->absent_before &= others;
 		inherit(&lock->attempt->lists, node, heir);
@@ -59,6 +72,11 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 		return false;
 	}
 	heir = find_heir(node);
+	/* It still votes for its heir, so disconnecting would fail the requests in flight. */
+	if (heir != RLK_NODES_MAX && node->in_flight > 0 && !node->suspect) {
+		node->leaves_us = now_us + BUSY_US;
+		return false;
+	}
 	node->leaves_us = RLK_NEVER;
 	node->left = true;
 	rlk_node_stop(node);

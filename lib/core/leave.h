@@ -5,7 +5,8 @@
 #include "node.h"
 
 /* If the node is in no list and the last lease that it granted has expired, disconnect from it and
- * forget it in all locks. Another address of the same server may vote then. */
+ * forget it in all locks. Another address of the same server may vote then. A node with such
+ * an address stays until it is idle or stops answering. */
 bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us);
 
 #endif

@@ -392,7 +392,10 @@ static enum rlk_answer_kind ask_release(struct rlk_lock *lock, unsigned node)
 {
 	const struct rlk_node *at = &lock->cluster->nodes[node];
 	bool may_be_set = lock->attempt->claims[node].state != RLK_CLAIM_NONE;
-	bool reachable = at->state != RLK_DOWN && !at->barred;
+	/* A node that is still connecting may turn out to be a spare one. */
+	bool may_be_spare = at->state == RLK_CONNECTING &&
+			    (rlk_lists_nodes(&lock->round.lists) >> node & 1) == 0;
+	bool reachable = at->state != RLK_DOWN && !at->barred && !may_be_spare;
 	/* One debt for an own token is enough, however often its release is asked for. */
 	bool owed = lock->config.token_len > 0 && at->state != RLK_UP &&
 		    rlk_attempt_owed(at, lock->name, lock->config.token, lock->config.token_len);

@@ -5,7 +5,8 @@
  *   2. The client gives up no node of its present lists, or of those that it waits for. So only
  *      servers and leases can hold up a change, and these are what the library reports.
  *   3. Once all servers are well, no change stays pending.
- *   4. Every other node leaves within the longest TTL, also if it was never listed. */
+ *   4. Every other node leaves within the longest TTL, also if it was never listed. One that
+ *      votes for another address of its server may stay until a millisecond after it is idle. */
 #include "core/validity.h"
 #include "sim.h"
 
@@ -37,7 +38,32 @@ void sim_judge_change_over(struct sim_client *client, unsigned number, int statu
 	client->changes.last_us = sim_client_now(client);
 }
 
-void sim_judge_change_turn(const struct sim_client *client)
+/* Returns the servers that may stay because they are busy. */
+static uint32_t excuse_busy(struct sim_client *client)
+{
+	struct sim_changes *changes = &client->changes;
+	uint64_t now_us = sim_client_now(client);
+	uint32_t busy = 0, excused = 0;
+	unsigned i;
+
+	for (i = 0; i < client->cluster.node_count; i++) {
+		const struct rlk_node *node = &client->nodes[i];
+
+		if (node->is_duplicate && client->nodes[node->same_as].in_flight > 0) {
+			busy |= UINT32_C(1) << node->same_as;
+		}
+	}
+	for (i = 0; i < client->cluster.node_count; i++) {
+		if (((busy | changes->busy) >> i & 1) != 0) {
+			changes->excused_until_us[i] = now_us + 1000;
+		}
+		excused |= (uint32_t)(now_us <= changes->excused_until_us[i]) << client->route[i];
+	}
+	changes->busy = busy;
+	return excused;
+}
+
+void sim_judge_change_turn(struct sim_client *client)
 {
 	const struct rlk_config *config = &client->cluster.config;
 	const struct sim_changes *changes = &client->changes;
@@ -57,6 +83,7 @@ void sim_judge_change_turn(const struct sim_client *client)
 	}
 	sim_fail_if((needed & ~has) != 0, "client %u has left the servers %x, which it needs",
 		    client->index, needed & ~has);
+	has &= ~excuse_busy(client);
 	sim_fail_if((has & ~needed) != 0 &&
 			    sim_client_now(client) > rlk_later(changes->last_us, life_us),
 		    "client %u keeps the servers %x, which are in no list", client->index,

@@ -197,6 +197,9 @@ TEST(a_release_that_waited_for_a_new_node_spares_the_later_lease_of_its_twin)
 	sim_cut(alice, 0, 300 * MS);
 	ck_assert(sim_move(alice, PLAIN, GROUP));
 	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	/* Without a lease, the key may be anywhere, so this release also waits for the new node. */
+	(void)sim_released(lock);
+	ck_assert_uint_eq(alice->nodes[0].debt_count, 1);
 	scene_holding(lock);
 	sim_run(1 * S);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
@@ -221,6 +224,47 @@ TEST(an_own_token_is_not_used_again_while_a_twin_owes_its_release)
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
 
+TEST(no_request_fails_when_the_plain_url_leaves_a_busy_client)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, GROUP);
+	ck_assert(sim_move(alice, GROUP, 0));
+	sim_run(10 * S);
+	lock = scene_lock(alice);
+	ck_assert(!alice->nodes[1].left);
+	for (unsigned i = 0; i < 100; i++) {
+		ck_assert_int_eq(sim_released(scene_holding(lock)), REDLOCK_OK);
+	}
+	sim_run(10 * MS);
+	ck_assert(alice->nodes[1].left);
+}
+
+TEST(a_lock_that_is_freed_after_the_plain_url_has_left_is_released)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, GROUP);
+	ck_assert(sim_move(alice, GROUP, 0));
+	sim_run(10 * S);
+	lock = scene_holding(scene_lock(alice));
+	scene_until(alice->nodes[1].left);
+	sim_lock_free(lock);
+	sim_run(10 * MS);
+	ck_assert_int_eq(scene_try(scene_client()), REDLOCK_OK);
+}
+
+TEST(a_release_is_not_overtaken_through_a_new_node_of_the_same_server)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, 0);
+	lock = scene_holding(scene_lock(alice));
+	sim_silence(alice, 1, SIM_TO_SERVER, 20 * MS);
+	ck_assert(sim_move(alice, PLAIN, GROUP));
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+}
+
 TEST(a_release_that_is_under_way_when_a_node_leaves_spares_the_later_lease_of_its_twin)
 {
 	struct sim_lock *lock;
@@ -232,6 +276,7 @@ TEST(a_release_that_is_under_way_when_a_node_leaves_spares_the_later_lease_of_it
 	sim->stray_percent = 100;
 	sim_silence(alice, 1, SIM_TO_SERVER, 2 * S);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_ENOQUORUM);
+	sim_run(1 * MS);
 	ck_assert(alice->nodes[1].left);
 	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
 	scene_until_had_us(scene_waiting(lock));

@@ -33,7 +33,7 @@ uint64_t sim_leases_over_us(uint64_t since_us);
 unsigned sim_judge_change_begun(struct sim_client *client, const struct rlk_lists *nodes);
 void sim_judge_change_over(struct sim_client *client, unsigned number, int status);
 /* The client's loop has turned. */
-void sim_judge_change_turn(const struct sim_client *client);
+void sim_judge_change_turn(struct sim_client *client);
 /* All servers have been well for longer than any guard or lease lasts. */
 void sim_judge_change_calm(const struct sim_client *client);
 

@@ -164,7 +164,9 @@ struct sim_client {
 		unsigned begun, ended;
 		struct rlk_lists wanted; /* By the last one, as sets of servers. */
 		uint64_t last_us;	 /* When one last began or ended, by its clock. */
-	} changes;			 /* The judge's notes. */
+		uint32_t busy;		 /* Nodes that had requests for another address. */
+		uint64_t excused_until_us[SIM_NODES_MAX];
+	} changes; /* The judge's notes. */
 };
 
 /* client.c */
