@@ -565,9 +565,10 @@ void rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us)
 
 	for (debt = node->debts; debt != NULL; debt = debt->next) {
 		struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
-		bool may_come_late = attempt->own_token && (debt->stray || debt->release_sent);
+		bool may_come_late = debt->stray || debt->release_sent;
+		bool matters = attempt->own_token ? may_come_late : may_have_key(node, debt);
 
-		for (i = 0; may_come_late && i < node->cluster->node_count; i++) {
+		for (i = 0; matters && i < node->cluster->node_count; i++) {
 			if ((node->overlap.twins >> i & 1) != 0) {
 				owe_stray(attempt, &node->cluster->nodes[i], now_us);
 			}

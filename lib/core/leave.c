@@ -38,11 +38,16 @@ static void inherit(struct rlk_lists *lists, unsigned node, unsigned heir)
 }
 
 /* An abandoned attempt releases its key only where it has a claim. */
-static void pass_claim(struct rlk_claim *claims, unsigned node, unsigned heir)
+static void pass_claim(struct rlk_attempt *attempt, unsigned node)
 {
-	if (heir != RLK_NODES_MAX && claims[node].state != RLK_CLAIM_NONE &&
-	    claims[heir].state == RLK_CLAIM_NONE) {
-		claims[heir].state = RLK_CLAIM_ASKED;
+	uint32_t twins = attempt->cluster->nodes[node].overlap.twins;
+	struct rlk_claim *claims = attempt->claims;
+	unsigned i;
+
+	for (i = 0; claims[node].state != RLK_CLAIM_NONE && twins != 0; i++, twins >>= 1) {
+		if ((twins & 1) != 0 && claims[i].state == RLK_CLAIM_NONE) {
+			claims[i].state = RLK_CLAIM_ASKED;
+		}
 	}
 	claims[node] = (struct rlk_claim){0};
 }
@@ -56,7 +61,7 @@ static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 
 	lock->votes[node] = (struct rlk_vote_note){.remaining_ms = -1};
 	if (lock->attempt != NULL) {
-		pass_claim(lock->attempt->claims, node, heir);
+		pass_claim(lock->attempt, node);
 		lock->attempt->absent &= others;
 		lock->attempt->absent_before &= others;
 		inherit(&lock->attempt->lists, node, heir);
@@ -84,10 +89,10 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	rlk_debts_forget(node);
 	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';
-	rlk_overlap_forget(node);
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
 		forget(lock, node->index, heir);
 	}
+	rlk_overlap_forget(node);
 	rlk_trace(node->cluster, "node %u: removed, since it is no longer in any list",
 		  node->index + 1);
 	return true;

@@ -240,17 +240,40 @@ TEST(no_request_fails_when_the_plain_url_leaves_a_busy_client)
 	ck_assert(alice->nodes[1].left);
 }
 
-TEST(a_lock_that_is_freed_after_the_plain_url_has_left_is_released)
+/* Returns a lock that Alice has acquired just before her plain node leaves. */
+static struct sim_lock *last_lease_of_plain_url(void)
 {
-	struct sim_lock *lock;
-
 	scene_migration(PLAIN, GROUP);
 	ck_assert(sim_move(alice, GROUP, 0));
 	sim_run(10 * S);
-	lock = scene_holding(scene_lock(alice));
-	scene_until(alice->nodes[1].left);
-	sim_lock_free(lock);
+	return scene_holding(scene_lock(alice));
+}
+
+TEST(a_lock_that_is_freed_after_the_plain_url_has_left_is_released)
+{
+	for (unsigned group_is_down = 0; group_is_down < 2; group_is_down++) {
+		struct sim_lock *lock = last_lease_of_plain_url();
+
+		if (group_is_down) {
+			sim_cut(alice, 0, 500 * MS);
+			sim_break(alice, 0);
+		}
+		scene_until(alice->nodes[1].left);
+		sim_lock_free(lock);
+		sim_run(3 * S);
+		ck_assert_int_eq(scene_try(scene_client()), REDLOCK_OK);
+	}
+}
+
+TEST(a_release_that_is_pending_when_the_plain_url_leaves_is_sent_to_the_group)
+{
+	struct sim_lock *lock = last_lease_of_plain_url();
+
+	sim_cut(alice, 1, HOUR);
+	sim_break(alice, 1);
 	sim_run(10 * MS);
+	sim_lock_free(lock);
+	sim_run(3 * S);
 	ck_assert_int_eq(scene_try(scene_client()), REDLOCK_OK);
 }
 
