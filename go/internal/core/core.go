@@ -22842,75 +22842,94 @@ func (m *Module) _rlk_debts_bequeath(v0 int32, v1 int64) {
 		if v2 == 0 {
 			return
 		}
-	l5:
+	l7:
 		{
+			t1 := int32(load32(mem, uint64(uint32(v0))+4))
+			v3 = v2 + (i32(0)-t1)*i32(24) + i32(-128)
+			v4 = i32(1)
 			{
-				t1 := int32(load32(mem, uint64(uint32(v0))+4))
-				v3 = v2 + (i32(0)-t1)*i32(24)
-				t2 := int32(mem[uint32(v3+i32(-91))])
-				if t2&i32(1) == 0 {
+				t2 := int32(mem[uint64(uint32(v2))+20])
+				v5 = t2
+				if v5 != 0 {
 					goto l1
 				}
+				t3 := int32(mem[uint64(uint32(v2))+18])
+				var p4 int32
+				if t3 != i32(0) {
+					p4 = 1
+				}
+				v4 = p4
+			}
+		l1:
+			{
 				{
-					t3 := int32(mem[uint64(uint32(v2))+20])
-					if t3 != 0 {
+					t5 := int32(mem[uint64(uint32(v3))+37])
+					if t5&i32(1) != 0 {
 						goto l2
 					}
-					t4 := int32(mem[uint64(uint32(v2))+18])
-					if t4 == 0 {
-						goto l1
+					t6 := int32(mem[uint64(uint32(v2))+16])
+					if t6|v5 == 0 {
+						goto l3
 					}
+					t7 := int64(load64(mem, uint64(uint32(v0))+336))
+					if !(t7 == 0) {
+						goto l4
+					}
+					goto l3
 				}
 			l2:
-				t5 := int32(load32(mem, uint32(v0)))
-				v4 = t5
-				t6 := int32(load32(mem, uint64(uint32(v4))+64))
-				if t6 == 0 {
-					goto l1
+				if v4 == 0 {
+					goto l3
 				}
-				v5 = v3 + i32(-128)
-				v3 = i32(0)
-				v6 = i32(4)
 			l4:
+				t8 := int32(load32(mem, uint32(v0)))
+				v6 = t8
+				t9 := int32(load32(mem, uint64(uint32(v6))+64))
+				if t9 == 0 {
+					goto l3
+				}
+				v4 = i32(0)
+				v5 = i32(4)
+			l6:
 				{
 					{
-						t7 := int32(load32(mem, uint64(uint32(v0))+1508))
-						if i32_shr_u(t7, v3)&i32(1) == 0 {
-							goto l3
+						t10 := int32(load32(mem, uint64(uint32(v0))+1508))
+						if i32_shr_u(t10, v4)&i32(1) == 0 {
+							goto l5
 						}
-						t8 := int32(load32(mem, uint64(uint32(v4))+60))
-						t9 := v5
-						v7 = t8 + v6
-						t10 := int32(load32(mem, uint32(v7)))
-						v4 = t9 + t10*i32(24)
-						mem[uint32(v4+i32(148))] = byte(i32(1))
-						store64(mem, uint32(v4+i32(136)), uint64(i64(-1)))
-						t11 := int32(mem[uint32(v4+i32(145))])
-						if t11 != 0 {
-							goto l3
+						t11 := int32(load32(mem, uint64(uint32(v6))+60))
+						t12 := v3
+						v7 = t11 + v5
+						t13 := int32(load32(mem, uint32(v7)))
+						v6 = t12 + t13*i32(24)
+						mem[uint32(v6+i32(148))] = byte(i32(1))
+						store64(mem, uint32(v6+i32(136)), uint64(i64(-1)))
+						t14 := int32(mem[uint32(v6+i32(145))])
+						if t14 != 0 {
+							goto l5
 						}
-						t12 := int32(load32(mem, uint64(uint32(v5))+32))
-						store32(mem, uint64(uint32(v5))+32, uint32(t12+i32(1)))
-						_ = m._owe(v7+i32(-4), v4+i32(128), i32(0), v1)
+						t15 := int32(load32(mem, uint64(uint32(v3))+32))
+						store32(mem, uint64(uint32(v3))+32, uint32(t15+i32(1)))
+						_ = m._owe(v7+i32(-4), v6+i32(128), i32(0), v1)
 						mem = m.memory
 					}
-				l3:
-					v6 = v6 + i32(1528)
-					v3 = v3 + i32(1)
-					t14 := int32(load32(mem, uint32(v0)))
-					t15 := v3
-					v4 = t14
-					t16 := int32(load32(mem, uint64(uint32(v4))+64))
-					if uint32(t15) < uint32(t16) {
-						goto l4
+				l5:
+					v5 = v5 + i32(1528)
+					v4 = v4 + i32(1)
+					t17 := int32(load32(mem, uint32(v0)))
+					t18 := v4
+					v6 = t17
+					t19 := int32(load32(mem, uint64(uint32(v6))+64))
+					if uint32(t18) < uint32(t19) {
+						goto l6
 					}
 				}
 			}
-		l1:
-			t17 := int32(load32(mem, uint32(v2)))
-			v2 = t17
+		l3:
+			t20 := int32(load32(mem, uint32(v2)))
+			v2 = t20
 			if v2 != 0 {
-				goto l5
+				goto l7
 			}
 		}
 	}
@@ -33994,60 +34013,79 @@ l4:
 	return v5
 }
 func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
-	var v2 int32
-	var v3 int64
-	var v4, v5, v6, v7, v8, v9, v10 int32
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
+	v3 = i32(0)
 	mem := m.memory
 	{
 		t1 := int64(load64(mem, uint64(uint32(v0))+128))
-		v3 = t1
-		if uint64(v3) > uint64(v1) {
+		if uint64(t1) > uint64(v1) {
 			goto l0
 		}
 		v4 = i32(32)
 		{
 			t2 := int32(load32(mem, uint32(v0)))
-			v5 = t2
-			t3 := int32(load32(mem, uint64(uint32(v5))+64))
-			v6 = t3
-			if v6 == 0 {
-				goto l1
-			}
-			t4 := int32(load32(mem, uint64(uint32(v5))+60))
-			v5 = t4 + i32(16)
-			v7 = i32(0)
-		l3:
-			{
+			v3 = t2
+			t3 := int32(load32(mem, uint64(uint32(v3))+64))
+			v5 = t3
+			if v5 != 0 {
+				t4 := int32(load32(mem, uint64(uint32(v3))+60))
+				v3 = t4 + i32(16)
+				v7 = i32(0)
+			l5:
 				{
-					t5 := int32(load32(mem, uint32(v5+i32(-8))))
-					if t5 != i32(2) {
-						goto l2
+					{
+						t5 := int32(load32(mem, uint32(v3+i32(-8))))
+						if t5 != i32(2) {
+							goto l3
+						}
+						t6 := int32(mem[uint32(v3+i32(-1))])
+						if t6 == 0 {
+							goto l3
+						}
+						t7 := int32(load32(mem, uint32(v3)))
+						t8 := int32(load32(mem, uint64(uint32(v0))+4))
+						if t7 == t8 {
+							v4 = i32(32)
+							v6 = i32(1)
+							if v7 == i32(32) {
+								goto l2
+							}
+							v6 = i32(0)
+							{
+								t10 := int32(load32(mem, uint64(uint32(v0))+88))
+								if t10 != 0 {
+									v4 = v7
+									t11 := int32(mem[uint64(uint32(v0))+13])
+									if t11 != 0 {
+										goto l2
+									}
+									store64(mem, uint64(uint32(v0))+128, uint64(v1+i64(1000)))
+									v3 = i32(0)
+									goto l0
+								}
+								v4 = v7
+								goto l2
+							}
+						}
 					}
-					t6 := int32(mem[uint32(v5+i32(-1))])
-					if t6 == 0 {
-						goto l2
+				l3:
+					v3 = v3 + i32(1528)
+					v6 = i32(1)
+					t9 := v5
+					v7 = v7 + i32(1)
+					if t9 != v7 {
+						goto l5
 					}
-					t7 := int32(load32(mem, uint32(v5)))
-					t8 := int32(load32(mem, uint64(uint32(v0))+4))
-					if t7 != t8 {
-						goto l2
-					}
-					v4 = v7
-					goto l1
-				}
-			l2:
-				v5 = v5 + i32(1528)
-				t9 := v6
-				v7 = v7 + i32(1)
-				if t9 != v7 {
-					goto l3
+					goto l2
 				}
 			}
+			v6 = i32(1)
+			goto l2
 		}
-	l1:
+	l2:
 		mem[uint64(uint32(v0))+136] = byte(i32(1))
 		store64(mem, uint64(uint32(v0))+128, uint64(i64(-1)))
 		m._rlk_node_stop(v0)
@@ -34056,96 +34094,132 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		mem = m.memory
 		m._rlk_debts_forget(v0)
 		mem = m.memory
-		t10 := int32(load32(mem, uint32(v0)))
-		m._rlk_guard_lost(t10, v1)
+		t12 := int32(load32(mem, uint32(v0)))
+		m._rlk_guard_lost(t12, v1)
 		mem = m.memory
 		mem[uint64(uint32(v0))+520] = byte(i32(0))
 		mem[uint64(uint32(v0))+584] = byte(i32(0))
-		m._rlk_overlap_forget(v0)
-		mem = m.memory
 		{
-			t11 := int32(load32(mem, uint32(v0)))
-			v7 = t11
-			t12 := int32(load32(mem, uint64(uint32(v7))+328))
-			v5 = t12
-			if v5 == 0 {
-				goto l4
+			t13 := int32(load32(mem, uint32(v0)))
+			t14 := int32(load32(mem, uint64(uint32(t13))+328))
+			v8 = t14
+			if v8 == 0 {
+				goto l7
 			}
-			v8 = i32_shl(i32(1), v4)
-			var p13 int32
-			if v4 == i32(32) {
-				p13 = 1
-			}
-			v9 = p13
-		l7:
+			v9 = i32_shl(i32(1), v4)
+		l13:
 			{
-				t14 := int32(load32(mem, uint64(uint32(v0))+4))
-				t15 := v5
-				v6 = t14
-				v7 = t15 + v6<<4
-				store64(mem, uint32(v7+i32(280)), uint64(i64(0)))
-				store64(mem, uint32(v7+i32(288)), uint64(i64(-1)))
+				t15 := int32(load32(mem, uint64(uint32(v0))+4))
+				t16 := v8
+				v10 = t15
+				v3 = t16 + v10<<4
+				store64(mem, uint32(v3+i32(280)), uint64(i64(0)))
+				store64(mem, uint32(v3+i32(288)), uint64(i64(-1)))
 				{
-					t16 := int32(load32(mem, uint64(uint32(v5))+216))
-					v7 = t16
-					if v7 == 0 {
-						goto l5
-					}
-					v7 = v7 + v6*i32(24)
-					store64(mem, uint32(v7+i32(144)), uint64(i64(0)))
-					store64(mem, uint32(v7+i32(136)), uint64(i64(0)))
-					store64(mem, uint32(v7+i32(128)), uint64(i64(0)))
-					t17 := int32(load32(mem, uint64(uint32(v5))+216))
+					t17 := int32(load32(mem, uint64(uint32(v8))+216))
 					v7 = t17
-					t18 := int32(load32(mem, uint64(uint32(v7))+60))
-					t19 := v7
-					v4 = i32_rotl(i32(-2), v6)
-					store32(mem, uint64(uint32(t19))+60, uint32(t18&v4))
-					t20 := int32(load32(mem, uint64(uint32(v7))+64))
-					store32(mem, uint64(uint32(v7))+64, uint32(t20&v4))
-					if v9 != 0 {
-						goto l5
+					if v7 == 0 {
+						goto l8
+					}
+					v11 = i32_rotl(i32(-2), v10)
+					{
+						v12 = v7 + v10*i32(24)
+						v13 = v12 + i32(144)
+						t18 := int32(mem[uint32(v13)])
+						v4 = t18
+						if v4 == 0 {
+							goto l9
+						}
+						t19 := int32(load32(mem, uint64(uint32(v7))+40))
+						t20 := int32(load32(mem, uint64(uint32(t19))+60))
+						t21 := int32(load32(mem, uint32(t20+v10*i32(1528)+i32(1508))))
+						v3 = t21
+						if v3 == 0 {
+							goto l9
+						}
+						v7 = v7 + i32(144)
+					l11:
+						{
+							{
+								if v3&i32(1) == 0 {
+									goto l10
+								}
+								t22 := int32(mem[uint32(v7)])
+								if t22 != 0 {
+									goto l10
+								}
+								mem[uint32(v7)] = byte(i32(1))
+								t23 := int32(mem[uint32(v13)])
+								v4 = t23
+							}
+						l10:
+							if v4&i32(255) == 0 {
+								goto l9
+							}
+							v7 = v7 + i32(24)
+							var p24 int32
+							if uint32(v3) > uint32(i32(1)) {
+								p24 = 1
+							}
+							v5 = p24
+							v3 = int32(uint32(v3) >> 1)
+							if v5 != 0 {
+								goto l11
+							}
+						}
+					}
+				l9:
+					store64(mem, uint32(v13), uint64(i64(0)))
+					store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
+					store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
+					t25 := int32(load32(mem, uint64(uint32(v8))+216))
+					v3 = t25
+					t26 := int32(load32(mem, uint64(uint32(v3))+60))
+					store32(mem, uint64(uint32(v3))+60, uint32(t26&v11))
+					t27 := int32(load32(mem, uint64(uint32(v3))+64))
+					store32(mem, uint64(uint32(v3))+64, uint32(t27&v11))
+					if v6 != 0 {
+						goto l8
 					}
 					{
-						t21 := int32(load32(mem, uint64(uint32(v7))+68))
-						v10 = t21
-						t22 := v10
-						v6 = i32_shl(i32(1), v6)
-						if t22&v6 == 0 {
-							goto l6
+						t28 := int32(load32(mem, uint64(uint32(v3))+68))
+						v5 = t28
+						t29 := v5
+						v7 = i32_shl(i32(1), v10)
+						if t29&v7 == 0 {
+							goto l12
 						}
-						store32(mem, uint64(uint32(v7))+68, uint32(v10&v4|v8))
+						store32(mem, uint64(uint32(v3))+68, uint32(v5&v11|v9))
 					}
-				l6:
-					t23 := int32(load32(mem, uint32(v7+i32(72))))
-					v10 = t23
-					if v10&v6 == 0 {
-						goto l5
+				l12:
+					t30 := int32(load32(mem, uint32(v3+i32(72))))
+					v5 = t30
+					if v5&v7 == 0 {
+						goto l8
 					}
-					store32(mem, uint64(uint32(v7))+72, uint32(v10&v4|v8))
+					store32(mem, uint64(uint32(v3))+72, uint32(v5&v11|v9))
 				}
-			l5:
-				t24 := int32(load32(mem, uint64(uint32(v5))+20))
-				v5 = t24
-				if v5 != 0 {
-					goto l7
+			l8:
+				t31 := int32(load32(mem, uint64(uint32(v8))+20))
+				v8 = t31
+				if v8 != 0 {
+					goto l13
 				}
 			}
-			t25 := int32(load32(mem, uint32(v0)))
-			v7 = t25
 		}
-	l4:
-		t26 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v2), uint32(t26+i32(1)))
+	l7:
+		m._rlk_overlap_forget(v0)
+		mem = m.memory
+		v3 = i32(1)
+		t32 := int32(load32(mem, uint32(v0)))
+		v7 = t32
+		t33 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v2), uint32(t33+i32(1)))
 		m._rlk_trace(v7, i32(22801), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
-	var p27 int32
-	if uint64(v3) <= uint64(v1) {
-		p27 = 1
-	}
-	return p27
+	return v3
 }
 func (m *Module) _rlk_local_queue_join(v0 int32) int32 {
 	var v1, v2, v3 int32
@@ -52306,7 +52380,7 @@ func (m *Module) _rlk_votes_explain_outage(v0 int32) {
 	}
 }
 func (m *Module) _rlk_votes_ask(v0, v1, v2 int32, v3 int64) int32 {
-	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
+	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15 int32
 	mem := m.memory
 	{
 		if v2 == i32(4) {
@@ -52322,7 +52396,7 @@ l0:
 		v4 = t2
 		t3 := int32(load32(mem, uint64(uint32(v4))+64))
 		if t3 != 0 {
-			v5 = i32(144)
+			v5 = i32(148)
 			var p4 int32
 			if v2 != i32(4) {
 				p4 = 1
@@ -52331,7 +52405,7 @@ l0:
 			v7 = i32(0)
 			v8 = i32(0)
 			v9 = i32(0)
-		l12:
+		l14:
 			{
 				v10 = i32_shl(i32(1), v8)
 				if v10&v1 == 0 {
@@ -52342,150 +52416,158 @@ l0:
 						if v6 != 0 {
 							goto l3
 						}
+						v11 = i32(1)
 						t5 := int32(load32(mem, uint64(uint32(v0))+216))
-						t6 := int32(mem[uint32(t5+v5)])
-						v11 = t6
+						t6 := int32(mem[uint32(t5+v5+i32(-4))])
+						v12 = t6
 						{
 							{
 								{
-									{
-										t7 := int32(load32(mem, uint64(uint32(v4))+60))
-										v4 = t7 + v7
-										t8 := int32(load32(mem, uint32(v4+i32(8))))
-										v12 = t8
-										if v12 == 0 {
-											goto l4
+									t7 := int32(load32(mem, uint64(uint32(v4))+60))
+									v4 = t7 + v7
+									t8 := int32(load32(mem, uint32(v4+i32(8))))
+									v13 = t8
+									switch v13 {
+									case 1:
+										t9 := int32(load32(mem, uint64(uint32(v0))+264))
+										t10 := int32(load32(mem, uint64(uint32(v0))+260))
+										var p11 int32
+										if (t9|t10)&v10 != i32(0) {
+											p11 = 1
 										}
-										t9 := int32(mem[uint32(v4+i32(14))])
-										var p10 int32
-										if t9 == 0 {
-											p10 = 1
+										v11 = p11
+										fallthrough
+									default:
+										t12 := int32(mem[uint32(v4+i32(14))])
+										var p13 int32
+										if t12 == 0 {
+											p13 = 1
 										}
-										v13 = p10
-										t11 := int32(mem[uint64(uint32(v0))+92])
-										v14 = t11
-										if v14 == 0 {
-											goto l5
+										v14 = p13 & v11
+										t14 := int32(mem[uint64(uint32(v0))+92])
+										v15 = t14
+										if v15 == 0 {
+											goto l7
 										}
-										if v12 != i32(2) {
-											goto l6
+										if v13 != i32(2) {
+											goto l8
 										}
-										goto l5
-									}
-								l4:
-									v13 = i32(0)
-									t12 := int32(mem[uint64(uint32(v0))+92])
-									v14 = t12
-									if v14 == 0 {
 										goto l7
+									case 0:
+										v14 = i32(0)
+										t15 := int32(mem[uint64(uint32(v0))+92])
+										v15 = t15
+										if v15 == 0 {
+											goto l9
+										}
 									}
 								}
-							l6:
-								v12 = i32(9)
-								t13 := int32(load32(mem, uint64(uint32(v0))+212))
-								t14 := int32(load32(mem, uint64(uint32(v0))+80))
-								t15 := m._rlk_attempt_owed(v4, t13, t14, v14)
+							l8:
+								v11 = i32(9)
+								t16 := int32(load32(mem, uint64(uint32(v0))+212))
+								t17 := int32(load32(mem, uint64(uint32(v0))+80))
+								t18 := m._rlk_attempt_owed(v4, t16, t17, v15)
 								mem = m.memory
-								if t15 != 0 {
-									goto l8
+								if t18 != 0 {
+									goto l10
 								}
-							}
-						l5:
-							if v13 != 0 {
-								goto l9
 							}
 						l7:
-							v12 = i32(9)
-							if v11&i32(255) == 0 {
-								goto l8
+							if v14 != 0 {
+								goto l11
 							}
-							t16 := int32(load32(mem, uint64(uint32(v0))+208))
-							t17 := int32(load32(mem, uint64(uint32(t16))+60))
-							v13 = t17 + v7
-							t18 := int32(mem[uint32(v13+i32(15))])
-							if t18 == 0 {
-								goto l9
+						l9:
+							v11 = i32(9)
+							if v12&i32(255) == 0 {
+								goto l10
 							}
-							t19 := int32(load32(mem, uint32(v13+i32(8))))
-							if t19 != i32(2) {
-								goto l9
+							t19 := int32(load32(mem, uint64(uint32(v0))+208))
+							t20 := int32(load32(mem, uint64(uint32(t19))+60))
+							v14 = t20 + v7
+							t21 := int32(mem[uint32(v14+i32(15))])
+							if t21 == 0 {
+								goto l11
 							}
-							t20 := int32(load32(mem, uint32(v13+i32(1508))))
-							t21 := int32(load32(mem, uint32(v13+i32(16))))
-							if i32_shr_u(t20, t21)&i32(1) == 0 {
-								goto l9
+							t22 := int32(load32(mem, uint32(v14+i32(8))))
+							if t22 != i32(2) {
+								goto l11
 							}
-							t22 := int32(load32(mem, uint64(uint32(v0))+216))
-							t23 := int32(mem[uint32(t22+v5+i32(4))])
-							if t23 != 0 {
-								goto l9
+							t23 := int32(load32(mem, uint32(v14+i32(1508))))
+							t24 := int32(load32(mem, uint32(v14+i32(16))))
+							if i32_shr_u(t23, t24)&i32(1) == 0 {
+								goto l11
 							}
-							t24 := int32(load32(mem, uint64(uint32(v0))+264))
-							t25 := int32(load32(mem, uint64(uint32(v0))+260))
-							if (t24|t25)&v10 == 0 {
-								goto l8
+							t25 := int32(load32(mem, uint64(uint32(v0))+216))
+							t26 := int32(mem[uint32(t25+v5)])
+							if t26 != 0 {
+								goto l11
+							}
+							t27 := int32(load32(mem, uint64(uint32(v0))+264))
+							t28 := int32(load32(mem, uint64(uint32(v0))+260))
+							if (t27|t28)&v10 == 0 {
+								goto l10
 							}
 						}
-					l9:
-						v12 = i32(9)
-						t26 := int32(load32(mem, uint64(uint32(v0))+216))
-						t27 := int32(load32(mem, uint64(uint32(v0))+240))
-						t28 := int64(load64(mem, uint64(uint32(v0))+224))
-						t29 := m._rlk_attempt_release(t26, v8, t27, t28)
+					l11:
+						v11 = i32(9)
+						t29 := int32(load32(mem, uint64(uint32(v0))+216))
+						t30 := int32(load32(mem, uint64(uint32(v0))+240))
+						t31 := int64(load64(mem, uint64(uint32(v0))+224))
+						t32 := m._rlk_attempt_release(t29, v8, t30, t31)
 						mem = m.memory
-						if t29 != 0 {
-							goto l8
-						}
-						v12 = i32(7)
-						t30 := int32(mem[uint32(v4+i32(13))])
-						if t30 == 0 {
+						if t32 != 0 {
 							goto l10
 						}
-						goto l8
+						v11 = i32(7)
+						t33 := int32(mem[uint32(v4+i32(13))])
+						if t33 == 0 {
+							goto l12
+						}
+						goto l10
 					}
 				l3:
 					{
-						t31 := int32(mem[uint64(uint32(v0))+92])
-						v13 = t31
-						if v13 == 0 {
-							goto l11
+						t34 := int32(mem[uint64(uint32(v0))+92])
+						v14 = t34
+						if v14 == 0 {
+							goto l13
 						}
-						v12 = i32(12)
-						t32 := int32(load32(mem, uint64(uint32(v4))+60))
-						t33 := int32(load32(mem, uint64(uint32(v0))+212))
-						t34 := int32(load32(mem, uint64(uint32(v0))+80))
-						t35 := m._rlk_attempt_owed_part(t32+v7, t33, t34, v13)
+						v11 = i32(12)
+						t35 := int32(load32(mem, uint64(uint32(v4))+60))
+						t36 := int32(load32(mem, uint64(uint32(v0))+212))
+						t37 := int32(load32(mem, uint64(uint32(v0))+80))
+						t38 := m._rlk_attempt_owed_part(t35+v7, t36, t37, v14)
 						mem = m.memory
-						if t35 != 0 {
-							goto l8
+						if t38 != 0 {
+							goto l10
 						}
 					}
-				l11:
-					t36 := int32(load32(mem, uint64(uint32(v0))+216))
-					t37 := int32(load32(mem, uint64(uint32(v0))+240))
-					t38 := m._rlk_attempt_ask(t36, v8, v2, t37, v3)
+				l13:
+					t39 := int32(load32(mem, uint64(uint32(v0))+216))
+					t40 := int32(load32(mem, uint64(uint32(v0))+240))
+					t41 := m._rlk_attempt_ask(t39, v8, v2, t40, v3)
 					mem = m.memory
-					v12 = t38
-					if v12 != 0 {
-						goto l8
+					v11 = t41
+					if v11 != 0 {
+						goto l10
 					}
 				}
-			l10:
+			l12:
 				v9 = v10 | v9
 				goto l2
-			l8:
-				m._rlk_votes_note_failure(v0, v8, v12, i32(0))
+			l10:
+				m._rlk_votes_note_failure(v0, v8, v11, i32(0))
 				mem = m.memory
 			l2:
 				v5 = v5 + i32(24)
 				v7 = v7 + i32(1528)
 				v8 = v8 + i32(1)
-				t39 := int32(load32(mem, uint64(uint32(v0))+208))
-				t40 := v8
-				v4 = t39
-				t41 := int32(load32(mem, uint64(uint32(v4))+64))
-				if uint32(t40) < uint32(t41) {
-					goto l12
+				t42 := int32(load32(mem, uint64(uint32(v0))+208))
+				t43 := v8
+				v4 = t42
+				t44 := int32(load32(mem, uint64(uint32(v4))+64))
+				if uint32(t43) < uint32(t44) {
+					goto l14
 				}
 			}
 			return v9
