@@ -43,23 +43,27 @@ static uint32_t excuse_busy(struct sim_client *client)
 {
 	struct sim_changes *changes = &client->changes;
 	uint64_t now_us = sim_client_now(client);
-	uint32_t busy = 0, excused = 0;
+	uint32_t aliased = 0, excused = 0;
 	unsigned i;
 
 	for (i = 0; i < client->cluster.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 
-		if (node->is_duplicate && client->nodes[node->same_as].in_flight > 0) {
-			busy |= UINT32_C(1) << node->same_as;
+		if (node->is_duplicate) {
+			aliased |= UINT32_C(1) << node->same_as;
 		}
 	}
 	for (i = 0; i < client->cluster.node_count; i++) {
-		if (((busy | changes->busy) >> i & 1) != 0) {
+		const struct rlk_node *node = &client->nodes[i];
+		bool was_busy = node->in_flight > 0 || node->counts.asked != changes->finished[i];
+
+		if (was_busy && ((aliased | changes->aliased) >> i & 1) != 0) {
 			changes->excused_until_us[i] = now_us + 1000;
 		}
+		changes->finished[i] = node->counts.asked - node->in_flight;
 		excused |= (uint32_t)(now_us <= changes->excused_until_us[i]) << client->route[i];
 	}
-	changes->busy = busy;
+	changes->aliased = aliased;
 	return excused;
 }
 

@@ -164,7 +164,10 @@ struct sim_client {
 		unsigned begun, ended;
 		struct rlk_lists wanted; /* By the last one, as sets of servers. */
 		uint64_t last_us;	 /* When one last began or ended, by its clock. */
-		uint32_t busy;		 /* Nodes that had requests for another address. */
+		/* At the last turn: the nodes with a second address, and their finished requests.
+		 */
+		uint32_t aliased;
+		uint64_t finished[SIM_NODES_MAX];
 		uint64_t excused_until_us[SIM_NODES_MAX];
 	} changes; /* The judge's notes. */
 };
