@@ -558,9 +558,10 @@ static void owe_stray(struct rlk_attempt *attempt, struct rlk_node *node, uint64
 	}
 }
 
-void rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us)
+bool rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us)
 {
 	const struct rlk_claim *debt;
+	bool endangers = false;
 	unsigned i;
 
 	for (debt = node->debts; debt != NULL; debt = debt->next) {
@@ -573,7 +574,9 @@ void rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us)
 				owe_stray(attempt, &node->cluster->nodes[i], now_us);
 			}
 		}
+		endangers |= attempt->own_token && may_come_late;
 	}
+	return endangers;
 }
 
 void rlk_debts_forget(struct rlk_node *node)

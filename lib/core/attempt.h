@@ -126,8 +126,9 @@ unsigned rlk_debts_unanswered(const struct rlk_node *node);
 /* Drop those whose token the program may have used again since. The node must not be up. */
 void rlk_debts_forget_reusable(struct rlk_node *node);
 /* The node leaves. Its twins take over the debts that must keep an own token from being reused,
- * and those for the keys of generated tokens, whose release can never hit a later lease. */
-void rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us);
+ * and those for the keys of generated tokens, whose release can never hit a later lease.
+ * Returns true if there is a debt of the first kind. */
+bool rlk_debts_bequeath(const struct rlk_node *node, uint64_t now_us);
 /* Drop them all. */
 void rlk_debts_forget(struct rlk_node *node);
 

@@ -71,7 +71,7 @@ static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
-	unsigned heir;
+	unsigned heir, voter = node->term.voter;
 
 	if (node->leaves_us > now_us) {
 		return false;
@@ -85,7 +85,9 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	node->leaves_us = RLK_NEVER;
 	node->left = true;
 	rlk_node_stop(node);
-	rlk_debts_bequeath(node, now_us);
+	if (rlk_debts_bequeath(node, now_us)) {
+		rlk_overlap_note_departure(node, voter, now_us);
+	}
 	rlk_debts_forget(node);
 	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';

@@ -11,6 +11,7 @@
 
 #include "group.h"
 #include "hash.h"
+#include "validity.h"
 
 static uint64_t digest(const char *text, unsigned number)
 {
@@ -52,12 +53,44 @@ void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolme
 	find_twins(node);
 }
 
+/* Another node may connect to that server only later, and so never become a twin. */
+void rlk_overlap_note_departure(const struct rlk_node *node, unsigned voter, uint64_t now_us)
+{
+	const struct rlk_config *config = &node->cluster->config;
+
+	node->cluster->departed[node->index] = (struct rlk_departed){
+		.process = node->overlap.process,
+		.until_us =
+			rlk_later(now_us, rlk_key_life_us(config->max_ttl_ms, config->drift_ppm)),
+		.twins = node->overlap.twins,
+		.voter = voter,
+	};
+}
+
+bool rlk_overlap_meets_departed(const struct rlk_node *node)
+{
+	unsigned i;
+
+	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
+		const struct rlk_departed *departed = &node->cluster->departed[i];
+
+		if (departed->process == node->overlap.process &&
+		    departed->voter == node->term.voter &&
+		    (departed->twins >> node->index & 1) == 0 &&
+		    rlk_now(node->cluster) < departed->until_us) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void rlk_overlap_forget(const struct rlk_node *node)
 {
 	unsigned i;
 
 	for (i = 0; i < node->cluster->node_count; i++) {
 		node->cluster->nodes[i].overlap.twins &= ~(UINT32_C(1) << node->index);
+		node->cluster->departed[i].twins &= ~(UINT32_C(1) << node->index);
 	}
 }
 

@@ -6,6 +6,10 @@
 
 /* Records which server has answered the login of @node. */
 void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment);
+/* @node, which was voter @voter of its group, leaves with the release of an own token under way. */
+void rlk_overlap_note_departure(const struct rlk_node *node, unsigned voter, uint64_t now_us);
+/* May such a release still reach the server of @node, without a debt that names its token? */
+bool rlk_overlap_meets_departed(const struct rlk_node *node);
 /* @node has left. */
 void rlk_overlap_forget(const struct rlk_node *node);
 /* Returns true, and sets @why, if @node must not vote because another node is its group. */

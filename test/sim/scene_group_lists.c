@@ -306,3 +306,48 @@ TEST(a_release_that_is_under_way_when_a_node_leaves_spares_the_later_lease_of_it
 	sim_run(3 * S);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
+
+TEST(a_release_that_outlives_its_node_spares_a_lease_through_a_node_that_connects_later)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, 0);
+	sim_cut(alice, 1, 10500 * MS);
+	ck_assert(sim_move(alice, PLAIN, GROUP));
+	ck_assert(sim_move(alice, PLAIN, 0));
+	sim_run(10 * S);
+	lock = scene_ours(alice);
+	sim->stray_percent = 100;
+	sim_silence(alice, 0, SIM_TO_SERVER, 6 * S);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_ENOQUORUM);
+	scene_until(alice->nodes[0].left);
+	scene_until_had_us(scene_waiting(lock));
+	sim_run(6 * S);
+	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+}
+
+TEST(a_release_that_outlives_its_node_voids_a_request_that_has_waited_for_the_login)
+{
+	const uint32_t others = 2 | 4;
+	struct sim_lock *lock;
+
+	scene_group_new(SIM_SENTINEL, 3, 3);
+	scene_enter();
+	ck_assert(sim_move(alice, others, 0));
+	sim_run(10 * S);
+	lock = scene_ours(alice);
+	sim->stray_percent = 100;
+	sim_silence(alice, 0, SIM_TO_SERVER, 6 * S);
+	(void)sim_released(lock);
+	scene_until(alice->nodes[0].left);
+	sim_silence(alice, 0, SIM_TO_SERVER, 0);
+	ck_assert(sim_move(alice, GROUP | others, 0));
+	scene_until(!alice->moves);
+	ck_assert_int_eq(alice->nodes[0].state, RLK_CONNECTING);
+	sim_stop(2, SIM_KEEPS_ALL, false);
+	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
+	sim_run(10 * MS);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK); /* A generated token is not at risk. */
+	sim_run(11 * S);
+	scene_holding(lock);
+}
