@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 191)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn466, m.fn468, m.fn471, m.fn472, m.fn474, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn555, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn696, m.fn697, m._on_pong, m.fn698, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn716, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn753, m.fn754, m.fn759, m._on_checked, m._on_enrolled, m.fn797, m.fn798, m._on_greeted, m._on_subscribed, m.fn804, m.fn799, m._on_unasked, m.fn848, m.fn849, m._on_retry, m._on_long_reply, m.fn852, m.fn850, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn922, m.fn924, m._on_changed, m._on_peeked, m.fn938, m.fn939, m.fn940, m.fn942, m.fn943, m.fn944, m._strcmp, m.fn1001, m.fn1032, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn468, m.fn470, m.fn473, m.fn474, m.fn476, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn557, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn698, m.fn699, m._on_pong, m.fn700, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn718, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn755, m.fn756, m.fn761, m._on_checked, m._on_enrolled, m.fn799, m.fn800, m._on_greeted, m._on_subscribed, m.fn806, m.fn801, m._on_unasked, m.fn850, m.fn851, m._on_retry, m._on_long_reply, m.fn854, m.fn852, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn924, m.fn926, m._on_changed, m._on_peeked, m.fn940, m.fn941, m.fn942, m.fn944, m.fn945, m.fn946, m._strcmp, m.fn1003, m.fn1034, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -7250,7 +7250,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v9 = p3
 			t4 := int32(load32(mem, uint64(uint32(v9))+8))
 			t5 := int32(load32(mem, uint32(v9)))
-			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(70224), t4)
+			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(70992), t4)
 			mem = m.memory
 			v4 = t6
 			if v4 != 0 {
@@ -7268,7 +7268,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		store32(mem, uint32(v4+i32(128)), uint32(t9))
 		v10 = v4 + i32(132)
 		memory_copy(mem, uint32(v10), uint32(v8+i32(16)), uint32(i32(136)))
-		mem[uint64(uint32(v4))+65285] = byte(v5)
+		mem[uint64(uint32(v4))+66053] = byte(v5)
 		store32(mem, uint32(v4), uint32(v1))
 		v11 = v4 + i32(4)
 		m._rlk_process_note(v11)
@@ -7364,7 +7364,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 		l4:
 			t37 := int64(load64(mem, uint64(uint32(v8))+160))
-			m._rlk_mark_write(v4+i32(65296), t37)
+			m._rlk_mark_write(v4+i32(66064), t37)
 			mem = m.memory
 			t38 := int32(load32(mem, uint64(uint32(v2))+4))
 			t39 := v4
@@ -7374,12 +7374,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				p40 = v9
 			}
 			v9 = p40
-			store32(mem, uint64(uint32(t39))+65236, uint32(v9))
+			store32(mem, uint64(uint32(t39))+66004, uint32(v9))
 			t41 := m._rlk_calloc(v4, v9*i32(12312))
 			mem = m.memory
 			t42 := v4
 			v3 = t41
-			store32(mem, uint64(uint32(t42))+65232, uint32(v3))
+			store32(mem, uint64(uint32(t42))+66000, uint32(v3))
 			{
 				{
 					if v3 == 0 {
@@ -7398,7 +7398,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 						memory_copy(mem, uint32(v3+v1), uint32(v9), uint32(i32(6928)))
 						v1 = v1 + i32(12312)
 						v9 = v9 + i32(6928)
-						t44 := int32(load32(mem, uint64(uint32(v4))+65232))
+						t44 := int32(load32(mem, uint64(uint32(v4))+66000))
 						v3 = t44
 						if v3 != 0 {
 							goto l7
@@ -7461,7 +7461,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
-			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(840), t61, t62|i64(1))
+			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(1608), t61, t62|i64(1))
 			mem = m.memory
 			{
 				t63 := m._rlk_credentials_files_open(v4, v2, v7)
@@ -7498,7 +7498,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v16 = t71
 			t72 := int32(load32(mem, uint64(uint32(v4))+224))
 			v17 = t72
-			t73 := int32(load32(mem, uint64(uint32(v4))+65232))
+			t73 := int32(load32(mem, uint64(uint32(v4))+66000))
 			v18 = t73
 			t74 := int32(load32(mem, uint32(v4)))
 			v19 = t74
@@ -7516,49 +7516,49 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				v9 = p77
 			}
 		l11:
-			v21 = v4 + i32(49736)
-			store64(mem, uint64(uint32(v4))+49748, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+49744, uint32(v1))
-			store32(mem, uint64(uint32(v4))+49740, uint32(v11))
-			store32(mem, uint64(uint32(v4))+49736, uint32(v19))
-			store32(mem, uint64(uint32(v4))+49784, uint32(v1))
-			store32(mem, uint64(uint32(v4))+49780, uint32(v1))
-			store32(mem, uint64(uint32(v4))+49776, uint32(v3))
-			store32(mem, uint64(uint32(v4))+49772, uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+49768, uint32(i32(24)))
-			store64(mem, uint32(v4+i32(49756)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(49764)), uint32(i32(0)))
+			v21 = v4 + i32(50504)
+			store64(mem, uint64(uint32(v4))+50516, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+50512, uint32(v1))
+			store32(mem, uint64(uint32(v4))+50508, uint32(v11))
+			store32(mem, uint64(uint32(v4))+50504, uint32(v19))
+			store32(mem, uint64(uint32(v4))+50552, uint32(v1))
+			store32(mem, uint64(uint32(v4))+50548, uint32(v1))
+			store32(mem, uint64(uint32(v4))+50544, uint32(v3))
+			store32(mem, uint64(uint32(v4))+50540, uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+50536, uint32(i32(24)))
+			store64(mem, uint32(v4+i32(50524)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(50532)), uint32(i32(0)))
 			t78 := int32(mem[uint64(uint32(v4))+232])
 			v3 = t78
-			memory_zero(mem, uint32(v4+i32(49788)), uint32(i32(252)))
-			store64(mem, uint64(uint32(v4))+50044, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+50040, uint32(v18))
-			store64(mem, uint32(v4+i32(50052)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(50060)), uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+50096, uint32(v10))
-			store32(mem, uint64(uint32(v4))+50092, uint32(v14))
-			store32(mem, uint64(uint32(v4))+50088, uint32(v5))
-			store32(mem, uint64(uint32(v4))+50084, uint32(v15))
-			store32(mem, uint64(uint32(v4))+50080, uint32(v13))
-			store32(mem, uint64(uint32(v4))+50076, uint32(v1))
-			store32(mem, uint64(uint32(v4))+50068, uint32(v16))
-			store32(mem, uint64(uint32(v4))+50064, uint32(v17))
-			store32(mem, uint64(uint32(v4))+50072, uint32(v4))
-			memory_zero(mem, uint32(v4+i32(50100)), uint32(i32(9964)))
-			mem[uint64(uint32(v4))+60070] = byte(v9)
-			mem[uint64(uint32(v4))+60069] = byte(v12)
-			mem[uint64(uint32(v4))+60068] = byte(i32(0))
-			store32(mem, uint64(uint32(v4))+60064, uint32(v7))
-			memory_zero(mem, uint32(v4+i32(60071)), uint32(i32(5145)))
-			store64(mem, uint64(uint32(v4))+65218, uint64(i64(0)))
-			mem[uint64(uint32(v4))+65217] = byte(v3)
+			memory_zero(mem, uint32(v4+i32(50556)), uint32(i32(252)))
+			store64(mem, uint64(uint32(v4))+50812, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+50808, uint32(v18))
+			store64(mem, uint32(v4+i32(50820)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(50828)), uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+50864, uint32(v10))
+			store32(mem, uint64(uint32(v4))+50860, uint32(v14))
+			store32(mem, uint64(uint32(v4))+50856, uint32(v5))
+			store32(mem, uint64(uint32(v4))+50852, uint32(v15))
+			store32(mem, uint64(uint32(v4))+50848, uint32(v13))
+			store32(mem, uint64(uint32(v4))+50844, uint32(v1))
+			store32(mem, uint64(uint32(v4))+50836, uint32(v16))
+			store32(mem, uint64(uint32(v4))+50832, uint32(v17))
+			store32(mem, uint64(uint32(v4))+50840, uint32(v4))
+			memory_zero(mem, uint32(v4+i32(50868)), uint32(i32(9964)))
+			mem[uint64(uint32(v4))+60838] = byte(v9)
+			mem[uint64(uint32(v4))+60837] = byte(v12)
+			mem[uint64(uint32(v4))+60836] = byte(i32(0))
+			store32(mem, uint64(uint32(v4))+60832, uint32(v7))
+			memory_zero(mem, uint32(v4+i32(60839)), uint32(i32(5145)))
+			store64(mem, uint64(uint32(v4))+65986, uint64(i64(0)))
+			mem[uint64(uint32(v4))+65985] = byte(v3)
 			t79 := v4
 			var p80 int32
 			if v20 == i32(3) {
 				p80 = 1
 			}
-			mem[uint64(uint32(t79))+65216] = byte(p80)
-			store64(mem, uint32(v4+i32(65224)), uint64(i64(0)))
+			mem[uint64(uint32(t79))+65984] = byte(p80)
+			store64(mem, uint32(v4+i32(65992)), uint64(i64(0)))
 			{
 				{
 					t81 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -7631,12 +7631,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(49736), i32(6), i64(0), i32(69618), i32(32131), v8)
+			m._rlk_warn(v4+i32(50504), i32(6), i64(0), i32(69618), i32(32131), v8)
 			mem = m.memory
 		}
 	l18:
 		v9 = i32(0)
-		store32(mem, uint64(uint32(v4))+60064, uint32(i32(0)))
+		store32(mem, uint64(uint32(v4))+60832, uint32(i32(0)))
 		t90 := int32(load32(mem, uint32(v4)))
 		v7 = v4 + i32(16)
 		_ = m._uv_prepare_init(t90, v7)
@@ -7651,7 +7651,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		t96 := int32(load32(mem, uint32(v4)))
 		_ = m._uv_idle_init(t96, v4+i32(88))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+70180, uint32(i32(4)))
+		store32(mem, uint64(uint32(v4))+70948, uint32(i32(4)))
 		store64(mem, uint64(uint32(v4))+104, uint64(i64(-1)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4))
@@ -7685,7 +7685,7 @@ func (m *Module) _on_prepare(v0 int32) {
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(70177))])
+		t2 := int32(mem[uint32(v0+i32(70945))])
 		if t2 != 0 {
 			return
 		}
@@ -7713,12 +7713,12 @@ func (m *Module) _on_check(v0 int32) {
 	mem[uint32(v0+i32(112))] = byte(i32(1))
 	mem[uint32(v0+i32(114))] = byte(i32(0))
 	{
-		t1 := int32(load32(mem, uint32(v0+i32(60076))))
+		t1 := int32(load32(mem, uint32(v0+i32(60844))))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		v2 = v0 + i32(49736)
+		v2 = v0 + i32(50504)
 	l3:
 		{
 			{
@@ -7741,7 +7741,7 @@ func (m *Module) _on_check(v0 int32) {
 				if t4 != t5 {
 					goto l0
 				}
-				t6 := int32(load32(mem, uint64(uint32(v0))+60076))
+				t6 := int32(load32(mem, uint64(uint32(v0))+60844))
 				v1 = t6
 			}
 		l2:
@@ -7751,7 +7751,7 @@ func (m *Module) _on_check(v0 int32) {
 			mem = m.memory
 			m._rlk_warnings_pop(v2)
 			mem = m.memory
-			t9 := int32(load32(mem, uint64(uint32(v0))+60076))
+			t9 := int32(load32(mem, uint64(uint32(v0))+60844))
 			v1 = t9
 			if v1 != 0 {
 				goto l3
@@ -7799,7 +7799,7 @@ l0:
 			}
 			m._rlk_nodes_flush(v3, v4)
 			mem = m.memory
-			m._rlk_ios_flush(v0 + i32(49736))
+			m._rlk_ios_flush(v0 + i32(50504))
 			mem = m.memory
 		}
 	l8:
@@ -7809,7 +7809,7 @@ l0:
 		mem = m.memory
 		v1 = t17
 		mem[uint64(uint32(v0))+112] = byte(i32(0))
-		t18 := int32(mem[uint32(v0+i32(70177))])
+		t18 := int32(mem[uint32(v0+i32(70945))])
 		if t18 != 0 {
 			return
 		}
@@ -7819,7 +7819,7 @@ l0:
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+65272))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+66040))
 		return t0
 	}
 	return i32(0)
@@ -7830,7 +7830,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v2 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint64(uint32(v0))+70112])
+		t0 := int32(mem[uint64(uint32(v0))+70880])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7856,12 +7856,12 @@ l1:
 	v5 = i32(0)
 	v6 = i32(0)
 	{
-		t5 := int32(load32(mem, uint32(v0+i32(60076))))
+		t5 := int32(load32(mem, uint32(v0+i32(60844))))
 		v7 = t5
 		if v7 == 0 {
 			goto l2
 		}
-		v8 = v0 + i32(49736)
+		v8 = v0 + i32(50504)
 		v9 = i32(0)
 	l6:
 		{
@@ -7885,7 +7885,7 @@ l1:
 				if t8 != t9 {
 					goto l5
 				}
-				t10 := int32(load32(mem, uint64(uint32(v0))+60076))
+				t10 := int32(load32(mem, uint64(uint32(v0))+60844))
 				v7 = t10
 			}
 		l4:
@@ -7896,7 +7896,7 @@ l1:
 			m._rlk_warnings_pop(v8)
 			mem = m.memory
 			v9 = i32(1)
-			t13 := int32(load32(mem, uint64(uint32(v0))+60076))
+			t13 := int32(load32(mem, uint64(uint32(v0))+60844))
 			v7 = t13
 			if v7 != 0 {
 				goto l6
@@ -7907,7 +7907,7 @@ l1:
 	}
 l2:
 	{
-		t14 := int32(load32(mem, uint64(uint32(v0))+70168))
+		t14 := int32(load32(mem, uint64(uint32(v0))+70936))
 		if t14 == 0 {
 			goto l7
 		}
@@ -7954,13 +7954,13 @@ l7:
 			mem = m.memory
 		}
 	l12:
-		m._rlk_ios_flush(v0 + i32(49736))
+		m._rlk_ios_flush(v0 + i32(50504))
 		mem = m.memory
-		t22 := int32(mem[uint64(uint32(v0))+70176])
+		t22 := int32(mem[uint64(uint32(v0))+70944])
 		if t22 == 0 {
 			goto l11
 		}
-		t23 := int32(mem[uint32(v0+i32(70177))])
+		t23 := int32(mem[uint32(v0+i32(70945))])
 		if t23 != 0 {
 			goto l11
 		}
@@ -7971,12 +7971,12 @@ l11:
 }
 func (m *Module) _rlk_client_destroy(v0 int32) {
 	var v1, v2, v3, v4 int32
-	v1 = v0 + i32(49736)
+	v1 = v0 + i32(50504)
 	m._rlk_groups_close(v1)
 	m._rlk_cluster_fini(v0 + i32(280))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t0 := int32(load32(mem, uint64(uint32(v0))+66000))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -7986,14 +7986,14 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v3 = v3 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+65236))
+			t1 := int32(load32(mem, uint64(uint32(v0))+66004))
 			if uint32(v3) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v2 + v4)
 			mem = m.memory
 			v4 = v4 + i32(12312)
-			t2 := int32(load32(mem, uint64(uint32(v0))+65232))
+			t2 := int32(load32(mem, uint64(uint32(v0))+66000))
 			v2 = t2
 			if v2 != 0 {
 				goto l1
@@ -8001,18 +8001,18 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 		}
 	}
 l0:
-	m._rlk_wire_free(v0 + i32(49784))
+	m._rlk_wire_free(v0 + i32(50552))
 	mem = m.memory
-	_rlk_tls_close(v0 + i32(49848))
+	_rlk_tls_close(v0 + i32(50616))
 	mem = m.memory
 	m._rlk_mismatch_free(v1)
 	mem = m.memory
 	m._rlk_warnings_close(v1)
 	mem = m.memory
-	t3 := int32(load32(mem, uint32(v0+i32(50056))))
+	t3 := int32(load32(mem, uint32(v0+i32(50824))))
 	m._rlk_free(v0, t3)
 	mem = m.memory
-	t4 := int32(load32(mem, uint64(uint32(v0))+65232))
+	t4 := int32(load32(mem, uint64(uint32(v0))+66000))
 	m._rlk_free(v0, t4)
 	mem = m.memory
 	t5 := int32(load32(mem, uint64(uint32(v0))+268))
@@ -8024,7 +8024,7 @@ l0:
 	t7 := int32(load32(mem, uint64(uint32(v0))+276))
 	m._rlk_free(v0, t7)
 	mem = m.memory
-	t8 := int32(load32(mem, uint64(uint32(v0))+65276))
+	t8 := int32(load32(mem, uint64(uint32(v0))+66044))
 	m._rlk_free(v0, t8)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -8032,11 +8032,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(0x11222))])
+		t0 := int32(mem[uint32(v0+i32(70946))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+65288))
+		t1 := int32(load32(mem, uint64(uint32(v0))+66056))
 		if t1 != 0 {
 			return
 		}
@@ -8051,36 +8051,36 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		v0 = v0 + i32(-49736)
-		t1 := int32(load32(mem, uint32(v0+i32(70180))))
+		v0 = v0 + i32(-50504)
+		t1 := int32(load32(mem, uint64(uint32(v0))+70948))
 		if t1 != 0 {
 			return
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+49752))
+		t2 := int32(load32(mem, uint64(uint32(v0))+50520))
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(0x11222))])
+		t3 := int32(mem[uint32(v0+i32(70946))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+70176])
+		t4 := int32(mem[uint64(uint32(v0))+70944])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+70216))
+			t5 := int32(load32(mem, uint64(uint32(v0))+70984))
 			v1 = t5
 			if v1 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint32(v0+i32(70220))))
+			t6 := int32(load32(mem, uint64(uint32(v0))+70988))
 			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+0x11222] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+65288))
+		mem[uint64(uint32(v0))+70946] = byte(i32(1))
+		t7 := int32(load32(mem, uint64(uint32(v0))+66056))
 		if t7 != 0 {
 			return
 		}
@@ -8092,7 +8092,7 @@ func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(70208))])
+		t0 := int32(mem[uint32(v0+i32(70976))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -8136,10 +8136,10 @@ l1:
 	if v1|v2 != 0 {
 		return
 	}
-	mem[uint32(v0+i32(70177))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(376), v0+i32(70184))
+	mem[uint32(v0+i32(70945))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(376), v0+i32(70952))
 	m._rlk_cluster_stop(v0 + i32(280))
-	m._rlk_links_close(v0 + i32(49736))
+	m._rlk_links_close(v0 + i32(50504))
 	m._uv_close(v0+i32(16), i32(27))
 	m._uv_close(v0+i32(36), i32(27))
 	m._uv_close(v0+i32(56), i32(27))
@@ -8150,7 +8150,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(70180)
+	v0 = v1 + i32(70948)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -8159,31 +8159,31 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if v0 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint32(v1+i32(49752))))
+		t3 := int32(load32(mem, uint32(v1+i32(50520))))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(0x11222))])
+		t4 := int32(mem[uint32(v1+i32(70946))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+70176])
+		t5 := int32(mem[uint64(uint32(v1))+70944])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(70216))))
+			t6 := int32(load32(mem, uint32(v1+i32(70984))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(70220))))
+			t7 := int32(load32(mem, uint32(v1+i32(70988))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+0x11222] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+65288))
+		mem[uint64(uint32(v1))+70946] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+66056))
 		if t8 != 0 {
 			return
 		}
@@ -8193,17 +8193,17 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(70179))])
+		t0 := int32(m.memory[uint32(v0+i32(70947))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(70177))])
+		t1 := int32(m.memory[uint32(v0+i32(70945))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(280)
-		m.memory[uint64(uint32(v0))+70179] = byte(i32(1))
-		v2 = v0 + i32(49736)
+		m.memory[uint64(uint32(v0))+70947] = byte(i32(1))
+		v2 = v0 + i32(50504)
 		_rlk_links_forked(v2)
 		m.memory[uint32(v0+i32(713))] = byte(i32(1))
 		{
@@ -8255,8 +8255,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+70177] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(70184))
+		m.memory[uint64(uint32(v0))+70945] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(70952))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(27))
@@ -8272,7 +8272,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(0x11222))])
+				t0 := int32(mem[uint32(v0+i32(70946))])
 				if t0 != 0 {
 					m.___assert_fail(i32(68934), i32(46656), i32(191), i32(39375))
 					mem = m.memory
@@ -8300,37 +8300,37 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+70176] = byte(i32(1))
+				mem[uint64(uint32(v0))+70944] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(70177))])
+				t5 := int32(mem[uint32(v0+i32(70945))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(70180))))
+				t6 := int32(load32(mem, uint32(v0+i32(70948))))
 				if t6 != 0 {
 					goto l5
 				}
-				t7 := int32(load32(mem, uint32(v0+i32(49752))))
+				t7 := int32(load32(mem, uint32(v0+i32(50520))))
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+0x11222])
+				t8 := int32(mem[uint64(uint32(v0))+70946])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(70216))))
+					t9 := int32(load32(mem, uint32(v0+i32(70984))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(70220))))
+					t10 := int32(load32(mem, uint32(v0+i32(70988))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+0x11222] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+65288))
+				mem[uint64(uint32(v0))+70946] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+66056))
 				if t11 != 0 {
 					goto l5
 				}
@@ -8352,19 +8352,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(70220)), uint32(v2))
-			store32(mem, uint32(v0+i32(70216)), uint32(v1))
-			mem[uint64(uint32(v0))+70176] = byte(i32(1))
+			store32(mem, uint32(v0+i32(70988)), uint32(v2))
+			store32(mem, uint32(v0+i32(70984)), uint32(v1))
+			mem[uint64(uint32(v0))+70944] = byte(i32(1))
 			v1 = v0 + i32(280)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(70212)), uint32(i32(28)))
+			store32(mem, uint32(v0+i32(70980)), uint32(i32(28)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(376)
-			t16 := v0 + i32(70184)
+			t16 := v0 + i32(70952)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(296))))
 			v5 = v4 + t17*i64(1000)
@@ -8385,15 +8385,15 @@ func (m *Module) _on_grace(v0 int32, v1 int64) {
 	mem := m.memory
 	{
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-69888))))
-		t2 := v0 + i32(-69904)
+		t1 := int64(load32(mem, uint32(v0+i32(-70656))))
+		t2 := v0 + i32(-70672)
 		v2 = t1 * i64(1000)
 		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
 		v2 = t3 + v2
 		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v0+i32(-70184)+i32(376), v0, v2)
+		m._rlk_timer_set(v0+i32(-70952)+i32(376), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -8433,7 +8433,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v8 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t3 := int32(load32(mem, uint64(uint32(v0))+66000))
 		v9 = t3 + i32(6936)
 		v7 = i32(0)
 	l2:
@@ -8883,7 +8883,7 @@ l0:
 			v9 = i32(6936)
 		l38:
 			{
-				t82 := int32(load32(mem, uint64(uint32(v0))+65232))
+				t82 := int32(load32(mem, uint64(uint32(v0))+66000))
 				v6 = t82 + v9
 				t83 := int32(load32(mem, uint32(v6)))
 				v15 = t83
@@ -8912,7 +8912,7 @@ l0:
 				goto l39
 			}
 			v14 = v9 & i32(1)
-			t87 := int32(load32(mem, uint64(uint32(v0))+65232))
+			t87 := int32(load32(mem, uint64(uint32(v0))+66000))
 			v6 = t87
 			v8 = i32(0)
 			if v9 == i32(1) {
@@ -8977,10 +8977,10 @@ l0:
 			store32(mem, uint64(uint32(v6+v8*i32(12312)))+6936, uint32(v9))
 		}
 	l39:
-		t96 := int32(load32(mem, uint64(uint32(v0))+65276))
+		t96 := int32(load32(mem, uint64(uint32(v0))+66044))
 		m._rlk_free(v0, t96)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+65276, uint32(v11))
+		store32(mem, uint64(uint32(v0))+66044, uint32(v11))
 		v6 = i32(0)
 		v9 = i32(0)
 		{
@@ -9008,7 +9008,7 @@ l0:
 			v9 = p99
 		}
 	l46:
-		mem[uint32(v0+i32(0xff00))] = byte(v9)
+		mem[uint32(v0+i32(66048))] = byte(v9)
 	}
 l4:
 	m.___stack_pointer = v5 + i32(704)
@@ -9020,7 +9020,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(0xff00))])
+	t1 := int32(mem[uint32(v0+i32(66048))])
 	v6 = t1
 	{
 		{
@@ -9061,7 +9061,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+65232))
+						t5 := int32(load32(mem, uint64(uint32(v0))+66000))
 						v10 = t5
 						v11 = i32(0)
 					l9:
@@ -9116,7 +9116,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+65276))
+					t16 := int32(load32(mem, uint64(uint32(v0))+66044))
 					if t16 != 0 {
 						goto l0
 					}
@@ -9142,7 +9142,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l2:
 		{
-			t20 := int32(load32(mem, uint64(uint32(v0))+65276))
+			t20 := int32(load32(mem, uint64(uint32(v0))+66044))
 			if t20 == 0 {
 				goto l11
 			}
@@ -9200,9 +9200,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 				goto l15
 			}
 			v3 = v8 & i32(-4)
-			t27 := int32(load32(mem, uint64(uint32(v0))+65232))
+			t27 := int32(load32(mem, uint64(uint32(v0))+66000))
 			v7 = t27
-			t28 := int32(load32(mem, uint64(uint32(v0))+65276))
+			t28 := int32(load32(mem, uint64(uint32(v0))+66044))
 			v13 = t28
 			v11 = i32(0)
 			v8 = v2
@@ -9229,9 +9229,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			goto l10
 		}
 		v8 = v2 + v11<<2
-		t34 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t34 := int32(load32(mem, uint64(uint32(v0))+66000))
 		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+65276))
+		t35 := int32(load32(mem, uint64(uint32(v0))+66044))
 		v13 = t35
 	l17:
 		{
@@ -9251,7 +9251,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+70168))
+	t0 := int32(load32(mem, uint64(uint32(v0))+70936))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -9268,7 +9268,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+70168, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+70936, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -9334,7 +9334,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+70176])
+		t1 := int32(mem[uint64(uint32(v0))+70944])
 		if t1 != 0 {
 			goto l0
 		}
@@ -9376,9 +9376,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(29)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+70168))
+		t2 := int32(load32(mem, uint64(uint32(v0))+70936))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+70168, uint32(v4))
+		store32(mem, uint64(uint32(v0))+70936, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(280))
 		m._rlk_client_wake(v0)
 	}
@@ -9540,7 +9540,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			p5 := i32(0)
 			if v5+i32(4224) == v7 {
-				p5 = v5 + i32(-65840)
+				p5 = v5 + i32(-66608)
 			}
 			v4 = p5
 			t6 := int32(load32(mem, uint32(v0)))
@@ -9558,13 +9558,13 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+80))
 				p9 := i32(0)
 				if v7+i32(4224) == t8 {
-					p9 = v7 + i32(-65840)
+					p9 = v7 + i32(-66608)
 				}
 				v7 = p9
 				if v7 == 0 {
 					goto l3
 				}
-				t10 := int32(load32(mem, uint32(v7+i32(70108))))
+				t10 := int32(load32(mem, uint32(v7+i32(70876))))
 				v6 = t10
 				goto l2
 			}
@@ -9602,10 +9602,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			t14 := int32(load32(mem, uint64(uint32(v1))+80))
 			p15 := i32(0)
 			if v8+i32(4224) == t14 {
-				p15 = v8 + i32(-65840)
+				p15 = v8 + i32(-66608)
 			}
 			v9 = p15
-			v10 = v9 + i32(66864)
+			v10 = v9 + i32(67632)
 			v5 = i32(24)
 			v7 = i32(1)
 		l10:
@@ -9712,7 +9712,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 							mem = m.memory
 							v5 = t29
 							if v5 != 0 {
-								t42 := int32(load32(mem, uint32(v4+i32(70104))))
+								t42 := int32(load32(mem, uint32(v4+i32(70872))))
 								store32(mem, uint64(uint32(v2))+20, uint32(t42))
 								t43 := int32(uint32(v5) / uint32(i32(1000)))
 								store32(mem, uint64(uint32(v2))+16, uint32(t43))
@@ -9971,13 +9971,13 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 			t3 := int32(load32(mem, uint64(uint32(v5))+80))
 			p4 := i32(0)
 			if v8+i32(4224) == t3 {
-				p4 = v8 + i32(-65840)
+				p4 = v8 + i32(-66608)
 			}
 			v8 = p4
 			if v8 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v8+i32(70108))))
+			t5 := int32(load32(mem, uint32(v8+i32(70876))))
 			v7 = t5
 			goto l0
 		}
@@ -10335,7 +10335,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+70176])
+		t4 := int32(mem[uint64(uint32(v0))+70944])
 		if t4 != 0 {
 			goto l0
 		}
@@ -10350,7 +10350,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			goto l2
 		}
 	l1:
-		v7 = v0 + i32(896)
+		v7 = v0 + i32(1664)
 		v4 = i64(-1)
 		v5 = i32(0)
 		v6 = i32(0)
@@ -10425,13 +10425,13 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(70116))))
+			t19 := int32(load32(mem, uint32(v0+i32(70884))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+70116, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(70128)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(70120)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+70884, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(70888)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(244))))
 				v7 = t20
@@ -10458,7 +10458,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(70116))))
+				t24 := int32(load32(mem, uint32(v0+i32(70884))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -10487,9 +10487,9 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+70116, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(70128)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(70120)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+70884, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(70888)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(244))))
 						v7 = t28
@@ -10515,18 +10515,18 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+70116))
+					t33 := int32(load32(mem, uint64(uint32(v0))+70884))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(70128))))
+				t34 := int64(load64(mem, uint32(v0+i32(70896))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(70128))))
+			t35 := int64(load64(mem, uint32(v0+i32(70896))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -10569,7 +10569,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+184))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+70120))
+							t42 := int64(load64(mem, uint64(uint32(v0))+70888))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -10625,7 +10625,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+70128, uint64(v12))
+			store64(mem, uint64(uint32(v0))+70896, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -10636,11 +10636,11 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+70176])
+		t53 := int32(mem[uint64(uint32(v0))+70944])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(376), v0+i32(70136), v2)
+		m._rlk_timer_set(v0+i32(376), v0+i32(70904), v2)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(128)
@@ -10648,14 +10648,14 @@ l0:
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(70164)), uint32(i32(30)))
+	store32(mem, uint32(v0+i32(70932)), uint32(i32(30)))
 	t0 := int32(load32(mem, uint32(v0+i32(244))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+70112] = byte(p2)
+	mem[uint64(uint32(t1))+70880] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -10668,8 +10668,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+70112] = byte(i32(1))
-		store64(mem, uint32(v0+i32(70128)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+70880] = byte(i32(1))
+		store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -10836,7 +10836,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60700))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(65296)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(66064)))
 		store32(mem, uint32(v1), uint32(i32(10)))
 		_ = m._sprintf(v5, i32(30614), v1)
 	}
@@ -10891,7 +10891,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+70176])
+		t4 := int32(mem[uint64(uint32(v0))+70944])
 		if t4 != 0 {
 			goto l2
 		}
@@ -10984,7 +10984,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+70176])
+		t5 := int32(mem[uint64(uint32(v0))+70944])
 		if t5 != 0 {
 			goto l4
 		}
@@ -11031,7 +11031,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(load32(mem, uint64(uint32(v0))+70168))
+		t0 := int32(load32(mem, uint64(uint32(v0))+70936))
 		if t0 != 0 {
 			return
 		}
@@ -11065,8 +11065,8 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 < i32(1) {
 			return
 		}
-		v2 = v0 + v1*i32(1528) + i32(840)
-		v1 = v0 + i32(840)
+		v2 = v0 + v1*i32(1528) + i32(1608)
+		v1 = v0 + i32(1608)
 	l4:
 		{
 			t6 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -11109,7 +11109,7 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 				goto l0
 			}
 			{
-				t2 := int32(load32(m.memory, uint64(uint32(v0))+70168))
+				t2 := int32(load32(m.memory, uint64(uint32(v0))+70936))
 				if t2 == 0 {
 					goto l1
 				}
@@ -11180,7 +11180,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(70177))])
+		t1 := int32(mem[uint32(v0+i32(70945))])
 		if t1 != 0 {
 			return
 		}
@@ -12195,7 +12195,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+65236))
+	t5 := int32(load32(mem, uint64(uint32(v0))+66004))
 	m._rlk_cluster_set_lists(v0+i32(280), t5, v2)
 	mem = m.memory
 	{
@@ -12203,18 +12203,18 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+65272, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(70096)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
 		goto l3
 	}
 l2:
-	v1 = v0 + i32(840)
-	v6 = v0 + i32(49736)
+	v1 = v0 + i32(1608)
+	v6 = v0 + i32(50504)
 	v3 = i32(0)
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t7 := int32(load32(mem, uint64(uint32(v0))+66000))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
 		v1 = v1 + i32(1528)
@@ -12228,8 +12228,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+65272, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(70096)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -12239,11 +12239,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+65272))
+		t11 := int32(load32(mem, uint64(uint32(v0))+66040))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+65272, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(65240))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+66040, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(66008))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t13
 	}
@@ -12267,11 +12267,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+65272))
+		t16 := int32(load32(mem, uint64(uint32(v0))+66040))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+65272, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(65240))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+66040, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(66008))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t18
 	}
@@ -12287,8 +12287,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+65272, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(70096)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(344))))
 		v2 = t0
@@ -12301,11 +12301,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+65272))
+			t2 := int32(load32(mem, uint64(uint32(v0))+66040))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+65272, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(65240))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+66040, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(66008))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t4
 		}
@@ -12329,11 +12329,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+65272))
+			t7 := int32(load32(mem, uint64(uint32(v0))+66040))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+65272, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(65240))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+66040, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(66008))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t9
 		}
@@ -12348,7 +12348,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+65272))
+		t0 := int32(load32(mem, uint64(uint32(v0))+66040))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -12366,10 +12366,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(65243))])
-				t3 := int32(mem[uint32(v6+i32(65242))])
-				t4 := int32(mem[uint32(v6+i32(65241))])
-				t5 := int32(mem[uint32(v6+i32(65240))])
+				t2 := int32(mem[uint32(v6+i32(66011))])
+				t3 := int32(mem[uint32(v6+i32(66010))])
+				t4 := int32(mem[uint32(v6+i32(66009))])
+				t5 := int32(mem[uint32(v6+i32(66008))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -12380,7 +12380,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(65240)
+			v6 = v0 + i32(66008)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -12408,14 +12408,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(364)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(70096))))
+			t2 := int32(load32(mem, uint32(v0+i32(70864))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(368))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(70100))))
+			t4 := int32(load32(mem, uint32(v0+i32(70868))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -12427,7 +12427,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+65272))
+			t5 := int32(load32(mem, uint64(uint32(v0))+66040))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -12447,10 +12447,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(65243))])
-				t8 := int32(mem[uint32(v8+i32(65242))])
-				t9 := int32(mem[uint32(v8+i32(65241))])
-				t10 := int32(mem[uint32(v8+i32(65240))])
+				t7 := int32(mem[uint32(v8+i32(66011))])
+				t8 := int32(mem[uint32(v8+i32(66010))])
+				t9 := int32(mem[uint32(v8+i32(66009))])
+				t10 := int32(mem[uint32(v8+i32(66008))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -12461,7 +12461,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(65240)
+			v8 = v0 + i32(66008)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -12474,9 +12474,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(70076)), uint32(v7))
-		store64(mem, uint32(v0+i32(70068)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(70064)), uint32(v10))
+		store32(mem, uint32(v0+i32(70844)), uint32(v7))
+		store64(mem, uint32(v0+i32(70836)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(70832)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(368))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -12499,10 +12499,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(65243))])
-			t15 := int32(mem[uint32(v8+i32(65242))])
-			t16 := int32(mem[uint32(v8+i32(65241))])
-			t17 := int32(mem[uint32(v8+i32(65240))])
+			t14 := int32(mem[uint32(v8+i32(66011))])
+			t15 := int32(mem[uint32(v8+i32(66010))])
+			t16 := int32(mem[uint32(v8+i32(66009))])
+			t17 := int32(mem[uint32(v8+i32(66008))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -12513,7 +12513,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(65240)
+		v8 = v0 + i32(66008)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -12525,13 +12525,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(70092)), uint32(v11))
-		store64(mem, uint32(v0+i32(70084)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(70860)), uint32(v11))
+		store64(mem, uint32(v0+i32(70852)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+364))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+70096, uint64(v15))
-		store32(mem, uint32(v0+i32(70080)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+70864, uint64(v15))
+		store32(mem, uint32(v0+i32(70848)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -12586,8 +12586,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(70068)), uint32(v11))
-	t25 := v0 + i32(70072)
+	store32(mem, uint32(v0+i32(70836)), uint32(v11))
+	t25 := v0 + i32(70840)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12597,8 +12597,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(70084)), uint32(t26))
-		t27 := v0 + i32(70088)
+		store32(mem, uint32(v0+i32(70852)), uint32(t26))
+		t27 := v0 + i32(70856)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12632,7 +12632,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(70064)
+	return v0 + i32(70832)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -12716,36 +12716,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+65832))
+			t1 := int32(load32(mem, uint64(uint32(v0))+66600))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(65320), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(66088), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(65296)
+		v4 = v0 + i32(66064)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+65832, uint32(v3))
+		store32(mem, uint64(uint32(t3))+66600, uint32(v3))
 		_ = m._clock_gettime(i32(78772), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(65320)
+		v3 = v0 + v3 + i32(66088)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+65312))
+			t6 := int64(load64(mem, uint64(uint32(v0))+66080))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+65312, uint64(v5))
-			m._rlk_asked_write(v0+i32(65306), v5)
+			store64(mem, uint64(uint32(v0))+66080, uint64(v5))
+			m._rlk_asked_write(v0+i32(66074), v5)
 			mem = m.memory
 		}
 	l2:
@@ -12817,31 +12817,31 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _prepare_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_groups_prepare(t0 + v1*i32(12312))
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_link_connect(t0 + v1*i32(12312))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_link_disconnect(t0 + v1*i32(12312))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_liveness_begin(t0 + v1*i32(12312))
 }
 func (m *Module) _recheck_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_recheck_begin(t0 + v1*i32(12312))
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_subscriber_open(t0 + v1*i32(12312))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+65232))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
 	m._rlk_link_send(t0+v1*i32(12312), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
@@ -12960,7 +12960,7 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 	}
 l1:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v3))+65272))
+		t5 := int32(load32(mem, uint64(uint32(v3))+66040))
 		if t5 != 0 {
 			goto l2
 		}
@@ -12969,8 +12969,8 @@ l1:
 		goto l3
 	}
 l2:
-	v8 = i32(65240)
-	v9 = i32(66864)
+	v8 = i32(66008)
+	v9 = i32(67632)
 	v10 = i32(0)
 	v6 = i32(0)
 l8:
@@ -12987,17 +12987,17 @@ l8:
 		v15 = t9
 		t10 := int64(load64(mem, uint32(v7+i32(368))))
 		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v3))+65232))
+		t11 := int32(load32(mem, uint64(uint32(v3))+66000))
 		v16 = t11
 		v17 = v3 + v10
-		v18 = v17 + i32(65864)
+		v18 = v17 + i32(66632)
 		store32(mem, uint32(v18), uint32(i32(69618)))
-		v19 = v17 + i32(65856)
+		v19 = v17 + i32(66624)
 		store64(mem, uint32(v19), uint64(v4))
-		store32(mem, uint32(v17+i32(65848)), uint32(v15))
-		v15 = v17 + i32(65844)
+		store32(mem, uint32(v17+i32(66616)), uint32(v15))
+		v15 = v17 + i32(66612)
 		store32(mem, uint32(v15), uint32(v13))
-		store32(mem, uint32(v17+i32(65840)), uint32(v16+v11*i32(12312)+i32(1404)))
+		store32(mem, uint32(v17+i32(66608)), uint32(v16+v11*i32(12312)+i32(1404)))
 		v17 = v3 + v9
 		store32(mem, uint32(v17), uint32(i32(0)))
 		{
@@ -13043,7 +13043,7 @@ l8:
 			if v17 != i32(5) {
 				goto l7
 			}
-			m._rlk_short_ttl_explain(v0, v8+i32(-65240))
+			m._rlk_short_ttl_explain(v0, v8+i32(-66008))
 			mem = m.memory
 			t23 := int32(mem[uint32(v12)])
 			v17 = t23
@@ -13056,9 +13056,9 @@ l8:
 			p24 = 1
 		}
 		v6 = i32_shl(p24, v11) | v6
-		v17 = v8 + i32(-65239)
+		v17 = v8 + i32(-66007)
 		v8 = v8 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+65272))
+		t25 := int32(load32(mem, uint64(uint32(v3))+66040))
 		t26 := v17
 		v7 = t25
 		if uint32(t26) < uint32(v7) {
@@ -13102,7 +13102,7 @@ l9:
 	v22 = t37
 	v17 = i32(0)
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(65840)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(66608)))
 	store32(mem, uint64(uint32(v1))+12, uint32(v4))
 	store32(mem, uint64(uint32(v1))+16, uint32(v8))
 	t38 := int64(uint64(v21) / uint64(i64(1000)))
@@ -13116,9 +13116,9 @@ l9:
 	store64(mem, uint64(uint32(v1))+68, uint64(v22))
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(66864)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(67632)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(55436)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(56204)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v7))
 	t41 := v1
@@ -13128,8 +13128,8 @@ l9:
 	}
 	store32(mem, uint64(uint32(t41))+76, uint32(p40))
 	{
-		t42 := int32(load32(mem, uint32(v3+i32(65224))))
-		t43 := int32(load32(mem, uint32(v3+i32(65220))))
+		t42 := int32(load32(mem, uint32(v3+i32(65992))))
+		t43 := int32(load32(mem, uint32(v3+i32(65988))))
 		v8 = t43
 		if t42|v8 == 0 {
 			goto l10
@@ -13137,7 +13137,7 @@ l9:
 		t44 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t44))
-		t45 := int32(load32(mem, uint64(uint32(v3))+65224))
+		t45 := int32(load32(mem, uint64(uint32(v3))+65992))
 		t46 := m._rlk_nodes_shown(v3, t45)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t46))
@@ -13145,7 +13145,7 @@ l9:
 l10:
 	v8 = v1 + i32(4)
 	t47 := int32(load32(mem, uint32(v0+i32(164))))
-	store32(mem, uint32(v3+i32(70104)), uint32(t47))
+	store32(mem, uint32(v3+i32(70872)), uint32(t47))
 	{
 		t48 := int32(load32(mem, uint32(v0+i32(336))))
 		v7 = t48
@@ -13173,7 +13173,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	var v5 int32
 	var v6, v7, v8 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+65232))
+	t0 := int32(load32(mem, uint64(uint32(v1))+66000))
 	v5 = t0
 	switch v3 + i32(-4) {
 	case 0:
@@ -13355,7 +13355,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t40 := v0
 		t41 := v1
 		t42 := v2
-		v3 = v1 + v2*i32(1528) + i32(840)
+		v3 = v1 + v2*i32(1528) + i32(1608)
 		t43 := m._rlk_clock_us()
 		mem = m.memory
 		t44 := v3
@@ -13383,14 +13383,14 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0+i32(368))))
 	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+65272))
+	t1 := int32(load32(mem, uint64(uint32(v0))+66040))
 	v3 = t1
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	v4 = i32(0)
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(66864)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(67632)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(55436)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(56204)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
@@ -13400,7 +13400,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(65840)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(66608)))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v3))
 	t3 := v1
@@ -13410,8 +13410,8 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t4 := int32(load32(mem, uint32(v0+i32(65224))))
-		t5 := int32(load32(mem, uint32(v0+i32(65220))))
+		t4 := int32(load32(mem, uint32(v0+i32(65992))))
+		t5 := int32(load32(mem, uint32(v0+i32(65988))))
 		v2 = t5
 		if t4|v2 == 0 {
 			goto l0
@@ -13419,7 +13419,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 		t6 := m._rlk_nodes_shown(v0, v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t6))
-		t7 := int32(load32(mem, uint64(uint32(v0))+65224))
+		t7 := int32(load32(mem, uint64(uint32(v0))+65992))
 		t8 := m._rlk_nodes_shown(v0, t7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t8))
@@ -13428,25 +13428,25 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 l0:
 	v5 = v1 + i32(4)
-	store32(mem, uint32(v0+i32(70104)), uint32(i32(0)))
+	store32(mem, uint32(v0+i32(70872)), uint32(i32(0)))
 	if v3 == 0 {
 		goto l1
 	}
-	v3 = i32(65240)
+	v3 = i32(66008)
 	v6 = i32(0)
 	v4 = i32(0)
 l2:
 	{
 		t10 := int32(mem[uint32(v0+v3)])
 		v2 = t10
-		t11 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t11 := int32(load32(mem, uint64(uint32(v0))+66000))
 		v7 = t11
 		v8 = v0 + v6
-		store32(mem, uint32(v8+i32(65864)), uint32(i32(0)))
-		store64(mem, uint32(v8+i32(65856)), uint64(i64(-1)))
-		v9 = v8 + i32(65844)
+		store32(mem, uint32(v8+i32(66632)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(66624)), uint64(i64(-1)))
+		v9 = v8 + i32(66612)
 		store64(mem, uint32(v9), uint64(i64(0)))
-		v8 = v8 + i32(65840)
+		v8 = v8 + i32(66608)
 		store32(mem, uint32(v8), uint32(v7+v2*i32(12312)+i32(1404)))
 		t12 := m._rlk_clock_us()
 		mem = m.memory
@@ -13459,7 +13459,7 @@ l2:
 		}
 		v4 = i32_shl(p14, v2) | v4
 		v6 = v6 + i32(32)
-		v2 = v3 + i32(-65239)
+		v2 = v3 + i32(-66007)
 		v3 = v3 + i32(1)
 		t15 := int32(load32(mem, uint32(v1)))
 		if uint32(v2) < uint32(t15) {
@@ -13492,31 +13492,31 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		v6 = i32(6)
 		{
 			v7 = v0 + v1*i32(1528)
-			t3 := int32(load32(mem, uint32(v7+i32(848))))
+			t3 := int32(load32(mem, uint32(v7+i32(1616))))
 			if t3 != i32(2) {
 				goto l1
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(854))])
+			t4 := int32(mem[uint32(v7+i32(1622))])
 			if t4 != 0 {
 				goto l1
 			}
 			v8 = v0 + v1*i32(1528)
-			t5 := int32(mem[uint32(v8+i32(2076))])
+			t5 := int32(mem[uint32(v8+i32(2844))])
 			if t5 != 0 {
 				goto l1
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(853))])
+			t6 := int32(mem[uint32(v8+i32(1621))])
 			if t6 != 0 {
 				goto l1
 			}
 			v6 = i32(0)
-			t7 := int64(load64(mem, uint32(v0+v1*i32(1528)+i32(896))))
+			t7 := int64(load64(mem, uint32(v0+v1*i32(1528)+i32(1664))))
 			if uint64(t7) <= uint64(v4) {
 				goto l1
 			}
-			t8 := m._rlk_early_from_us(v7+i32(840), v4)
+			t8 := m._rlk_early_from_us(v7+i32(1608), v4)
 			mem = m.memory
 			p9 := i32(0)
 			if uint64(t8) > uint64(v4) {
@@ -13530,7 +13530,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(65840)
+		v6 = v0 + i32(66608)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -13541,7 +13541,7 @@ l0:
 	default:
 		goto l3
 	case 5:
-		t13 := m._rlk_early_from_us(v0+v1*i32(1528)+i32(840), v4)
+		t13 := m._rlk_early_from_us(v0+v1*i32(1528)+i32(1608), v4)
 		mem = m.memory
 		t14 := v2
 		v3 = t13
@@ -13578,7 +13578,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+v1+i32(65240))])
+	t1 := int32(mem[uint32(v0+v1+i32(66008))])
 	v4 = t1
 	t2 := m._rlk_clock_us()
 	mem = m.memory
@@ -13587,32 +13587,32 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	{
 		{
 			v7 = v0 + v4*i32(1528)
-			t3 := int32(load32(mem, uint32(v7+i32(848))))
+			t3 := int32(load32(mem, uint32(v7+i32(1616))))
 			if t3 != i32(2) {
 				goto l0
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(854))])
+			t4 := int32(mem[uint32(v7+i32(1622))])
 			if t4 != 0 {
 				goto l0
 			}
 			v8 = v0 + v4*i32(1528)
-			t5 := int32(mem[uint32(v8+i32(2076))])
+			t5 := int32(mem[uint32(v8+i32(2844))])
 			if t5 != 0 {
 				goto l0
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(853))])
+			t6 := int32(mem[uint32(v8+i32(1621))])
 			if t6 != 0 {
 				goto l0
 			}
 			{
-				t7 := int64(load64(mem, uint32(v0+v4*i32(1528)+i32(896))))
+				t7 := int64(load64(mem, uint32(v0+v4*i32(1528)+i32(1664))))
 				if uint64(t7) <= uint64(v5) {
 					goto l1
 				}
 				v6 = i32(7)
-				t8 := m._rlk_early_from_us(v7+i32(840), v5)
+				t8 := m._rlk_early_from_us(v7+i32(1608), v5)
 				mem = m.memory
 				if uint64(t8) > uint64(v5) {
 					goto l0
@@ -13622,12 +13622,12 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			v7 = i32(9)
 			v8 = i32(25891)
 			v9 = i32(0)
-			t9 := int32(load32(mem, uint32(v0+i32(70108))))
+			t9 := int32(load32(mem, uint32(v0+i32(70876))))
 			if t9 != i32(3) {
 				goto l2
 			}
 			v6 = i32(4)
-			t10 := int32(mem[uint32(v0+v4*i32(1528)+i32(1492))])
+			t10 := int32(mem[uint32(v0+v4*i32(1528)+i32(2260))])
 			if t10 == 0 {
 				goto l2
 			}
@@ -13645,13 +13645,13 @@ l2:
 	v6 = v2 + i32(24)
 	t13 := v6
 	v0 = v0 + v1<<5
-	t14 := int64(load64(mem, uint32(v0+i32(65864))))
+	t14 := int64(load64(mem, uint32(v0+i32(66632))))
 	store64(mem, uint32(t13), uint64(t14))
-	t15 := int64(load64(mem, uint32(v0+i32(65840))))
+	t15 := int64(load64(mem, uint32(v0+i32(66608))))
 	store64(mem, uint32(v2), uint64(t15))
-	t16 := int64(load64(mem, uint32(v0+i32(65856))))
+	t16 := int64(load64(mem, uint32(v0+i32(66624))))
 	store64(mem, uint32(v2+i32(16)), uint64(t16))
-	t17 := int64(load64(mem, uint32(v0+i32(65848))))
+	t17 := int64(load64(mem, uint32(v0+i32(66616))))
 	store64(mem, uint32(v2+i32(8)), uint64(t17))
 	store32(mem, uint32(v6), uint32(v8))
 	store32(mem, uint64(uint32(v2))+4, uint32(v9))
@@ -13675,7 +13675,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	v7 = t3
 	{
 		{
-			t4 := int32(load32(mem, uint64(uint32(v1))+65232))
+			t4 := int32(load32(mem, uint64(uint32(v1))+66000))
 			v8 = t4 + v2*i32(12312)
 			t5 := int32(load32(mem, uint32(v8+i32(1676))))
 			if t5 == 0 {
@@ -13683,7 +13683,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			}
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+32, uint64(t6+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(66992)
+			v1 = v1 + v2*i32(96) + i32(67760)
 			_ = m._snprintf(v1, i32(96), i32(32134), v5+i32(32))
 			mem = m.memory
 			v8 = i32(62)
@@ -13695,9 +13695,9 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		v6 = v6*i64(1000) + v7 + i64(2000)
 		t10 := v6
 		v9 = v1 + v2*i32(1528)
-		t11 := int64(load64(mem, uint32(v9+i32(896))))
+		t11 := int64(load64(mem, uint32(v9+i32(1664))))
 		v7 = t11
-		t12 := int64(load64(mem, uint32(v9+i32(872))))
+		t12 := int64(load64(mem, uint32(v9+i32(1640))))
 		v10 = v7 - t12
 		p13 := v10
 		if uint64(v10) > uint64(v7) {
@@ -13753,7 +13753,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			p19 = i32(69618)
 		}
 		store32(mem, uint32(t20), uint32(p19))
-		v1 = v1 + v2*i32(96) + i32(66992)
+		v1 = v1 + v2*i32(96) + i32(67760)
 		_ = m._snprintf(v1, i32(96), i32(31178), v5)
 		mem = m.memory
 	}
@@ -13775,9 +13775,9 @@ func (m *Module) _rlk_report_survey(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(66864)
-		v5 = v0 + i32(65844)
-		v6 = v0 + i32(65240)
+		v4 = v0 + i32(67632)
+		v5 = v0 + i32(66612)
+		v6 = v0 + i32(66008)
 		v7 = i32(0)
 	l9:
 		{
@@ -13904,23 +13904,23 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v2))+104, uint64(i64(-1)))
 	store64(mem, uint64(uint32(v2))+96, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+84, uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(65840)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(66608)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(44)), uint64(i64(0)))
 	store32(mem, uint32(v2+i32(52)), uint32(i32(0)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(66864)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(70064)))
-	store32(mem, uint32(v0+i32(70104)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(67632)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(70832)))
+	store32(mem, uint32(v0+i32(70872)), uint32(i32(0)))
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(344))))
 		v4 = t1
 		if v4 == 0 {
 			goto l0
 		}
-		v5 = v0 + i32(896)
+		v5 = v0 + i32(1664)
 		v6 = i32(1404)
 		v7 = i32(0)
 	l5:
@@ -13938,14 +13938,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 			mem = m.memory
 			v10 = t5
 			v4 = v0 + v8<<5
-			v11 = v4 + i32(65864)
+			v11 = v4 + i32(66632)
 			store32(mem, uint32(v11), uint32(i32(0)))
-			v12 = v4 + i32(65856)
+			v12 = v4 + i32(66624)
 			store64(mem, uint32(v12), uint64(i64(-1)))
-			v13 = v4 + i32(65844)
+			v13 = v4 + i32(66612)
 			store64(mem, uint32(v13), uint64(i64(0)))
-			v4 = v4 + i32(65840)
-			t6 := int32(load32(mem, uint64(uint32(v0))+65232))
+			v4 = v4 + i32(66608)
+			t6 := int32(load32(mem, uint64(uint32(v0))+66000))
 			store32(mem, uint32(v4), uint32(t6+v6))
 			t7 := m._rlk_clock_us()
 			mem = m.memory
@@ -13986,7 +13986,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				t12 := int32(load32(mem, uint64(uint32(v3))+12))
 				store32(mem, uint32(v11), uint32(t12))
 				t13 := int32(load32(mem, uint64(uint32(v3))+8))
-				store32(mem, uint32(v0+v8<<2+i32(66864)), uint32(t13))
+				store32(mem, uint32(v0+v8<<2+i32(67632)), uint32(t13))
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+344))
@@ -14270,8 +14270,8 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v7 = i32(65856)
-		v4 = i32(65240)
+		v7 = i32(66624)
+		v4 = i32(66008)
 		var p10 int32
 		if v1 != i32(-5) {
 			p10 = 1
@@ -14284,14 +14284,14 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 					goto l1
 				}
 				t11 := int32(load32(mem, uint64(uint32(v2))+8))
-				t12 := int32(load32(mem, uint32(t11+v7+i32(-65852))))
+				t12 := int32(load32(mem, uint32(t11+v7+i32(-66620))))
 				if t12 != i32(2) {
 					goto l1
 				}
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
 				t14 := int32(mem[uint32(v1+v4)])
-				t15 := m._rlk_node_may_vote(v1+t14*i32(1528)+i32(840), v6)
+				t15 := m._rlk_node_may_vote(v1+t14*i32(1528)+i32(1608), v6)
 				mem = m.memory
 				if t15 != 0 {
 					goto l1
@@ -14317,16 +14317,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			mem = m.memory
 			{
 				t23 := int32(load32(mem, uint64(uint32(v2))+8))
-				t24 := int32(load32(mem, uint32(t23+v7+i32(-65852))))
+				t24 := int32(load32(mem, uint32(t23+v7+i32(-66620))))
 				if t24 != i32(5) {
 					goto l2
 				}
-				m._rlk_short_ttl_explain(v0, v4+i32(-65240))
+				m._rlk_short_ttl_explain(v0, v4+i32(-66008))
 				mem = m.memory
 			}
 		l2:
 			v7 = v7 + i32(32)
-			v1 = v4 + i32(-65239)
+			v1 = v4 + i32(-66007)
 			v4 = v4 + i32(1)
 			t25 := int32(load32(mem, uint32(v2)))
 			if uint32(v1) < uint32(t25) {
@@ -14770,7 +14770,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(49736), i32(7), i64(0), i32(69618), i32(29439), i32(0))
+		m._rlk_warn(v0+i32(50504), i32(7), i64(0), i32(69618), i32(29439), i32(0))
 	}
 l0:
 	return v2
@@ -14909,7 +14909,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l7:
 					{
-						t11 := int32(load32(mem, uint64(uint32(v0))+65232))
+						t11 := int32(load32(mem, uint64(uint32(v0))+66000))
 						t12 := m._rlk_url_same(t11+v2, v12)
 						mem = m.memory
 						t13 := int32(load32(mem, uint32(v4)))
@@ -14996,7 +14996,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 			{
-				v3 = v0 + i32(49736)
+				v3 = v0 + i32(50504)
 				t27 := int32(load32(mem, uint64(uint32(v10))+4))
 				t28 := m._rlk_groups_open(v3, v10+i32(16), t27)
 				mem = m.memory
@@ -15021,7 +15021,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l18:
 				{
-					t31 := int32(load32(mem, uint64(uint32(v0))+65232))
+					t31 := int32(load32(mem, uint64(uint32(v0))+66000))
 					t32 := int32(load32(mem, uint32(v1)))
 					v12 = t32
 					v5 = t31 + v12*i32(12312)
@@ -15030,7 +15030,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						if i32_shr_u(t33, v2)&i32(1) == 0 {
 							goto l16
 						}
-						m._rlk_link_move(v5, v3, v0+v12*i32(1528)+i32(840), v4)
+						m._rlk_link_move(v5, v3, v0+v12*i32(1528)+i32(1608), v4)
 						mem = m.memory
 						goto l17
 					}
@@ -15076,7 +15076,7 @@ func (m *Module) _on_over(v0, v1, v2 int32) {
 		goto l0
 	}
 	m._rlk_nodes_show(v0)
-	m._rlk_mismatch_changed(v0 + i32(49736))
+	m._rlk_mismatch_changed(v0 + i32(50504))
 l0:
 	mem := m.memory
 	{
@@ -15182,10 +15182,10 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v3 = t1
-	t2 := int32(mem[uint32(v3+v1+i32(65240))])
+	t2 := int32(mem[uint32(v3+v1+i32(66008))])
 	t3 := v3
 	v4 = t2
-	t4 := int32(load32(mem, uint32(t3+v4*i32(1528)+i32(1136))))
+	t4 := int32(load32(mem, uint32(t3+v4*i32(1528)+i32(1904))))
 	v5 = t4
 	v6 = int64(uint32(v5))
 	{
@@ -15226,7 +15226,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			store32(mem, uint32(v2), uint32(i32(46886)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
-			v0 = v3 + v4*i32(96) + i32(66992)
+			v0 = v3 + v4*i32(96) + i32(67760)
 			_ = m._snprintf(v0, i32(96), i32(28564), v2)
 			mem = m.memory
 			goto l3
@@ -15248,12 +15248,12 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
 		store32(mem, uint64(uint32(v2))+16, uint32(i32(30653)))
-		v0 = v3 + v4*i32(96) + i32(66992)
+		v0 = v3 + v4*i32(96) + i32(67760)
 		_ = m._snprintf(v0, i32(96), i32(28564), v2+i32(16))
 		mem = m.memory
 	}
 l3:
-	v3 = v3 + i32(65840)
+	v3 = v3 + i32(66608)
 	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
 	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
 l2:
@@ -15265,7 +15265,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 	var v7 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0+i32(70104))))
+		t0 := int32(load32(mem, uint32(v0+i32(70872))))
 		v2 = t0
 		if v2 != 0 {
 			t1 := int32(load32(mem, uint32(v1)))
@@ -15288,7 +15288,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 					p6 = i64(0)
 				}
 				v4 = p6
-				v7 = v0 + i32(65240)
+				v7 = v0 + i32(66008)
 				t7 := int32(load32(mem, uint64(uint32(v1))+8))
 				v1 = t7 + i32(8)
 			l4:
@@ -15300,7 +15300,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 							goto l2
 						}
 						t9 := int32(mem[uint32(v7)])
-						v2 = v0 + t9*i32(1528) + i32(1136)
+						v2 = v0 + t9*i32(1528) + i32(1904)
 					}
 				l2:
 					t10 := int32(load32(mem, uint32(v2)))
@@ -15431,15 +15431,15 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			v7 = i32(0)
 			goto l6
 		l5:
-			v4 = v0 + i32(3992)
+			v4 = v0 + i32(6288)
 			v9 = v7 & i32(-4)
 			v7 = i32(0)
 		l7:
 			{
-				t32 := int64(load32(mem, uint32(v4+i32(-3056))))
-				t33 := int64(load32(mem, uint32(v4+i32(-1528))))
-				t34 := int64(load32(mem, uint32(v4)))
-				t35 := int64(load32(mem, uint32(v4+i32(1528))))
+				t32 := int64(load32(mem, uint32(v4+i32(-4584))))
+				t33 := int64(load32(mem, uint32(v4+i32(-3056))))
+				t34 := int64(load32(mem, uint32(v4+i32(-1528))))
+				t35 := int64(load32(mem, uint32(v4)))
 				v5 = v5 + t32 + t33 + t34 + t35
 				v4 = v4 + i32(6112)
 				t36 := v9
@@ -15452,7 +15452,7 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			if v8 == 0 {
 				goto l4
 			}
-			v4 = v7*i32(1528) + v0 + i32(936)
+			v4 = v7*i32(1528) + v0 + i32(1704)
 		l8:
 			{
 				t37 := int64(load32(mem, uint32(v4)))
@@ -15502,37 +15502,37 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+65272))
+		t1 := int32(load32(mem, uint64(uint32(v0))+66040))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+65232))
+		t2 := int32(load32(mem, uint64(uint32(v0))+66000))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(65240))])
+		t3 := int32(mem[uint32(v0+v1+i32(66008))])
 		t4 := v0
 		v1 = t3
 		v0 = t4 + v1*i32(1528)
-		v5 = v0 + i32(840)
+		v5 = v0 + i32(1608)
 		t5 := m._rlk_node_state_of(v5)
 		mem = m.memory
 		v7 = t5
-		t6 := int64(load64(mem, uint32(v0+i32(896))))
+		t6 := int64(load64(mem, uint32(v0+i32(1664))))
 		v8 = t6
-		t7 := int64(load64(mem, uint32(v0+i32(1144))))
+		t7 := int64(load64(mem, uint32(v0+i32(1912))))
 		v9 = t7
-		t8 := int64(load64(mem, uint32(v0+i32(1152))))
+		t8 := int64(load64(mem, uint32(v0+i32(1920))))
 		v10 = t8
-		t9 := int64(load64(mem, uint32(v0+i32(1160))))
+		t9 := int64(load64(mem, uint32(v0+i32(1928))))
 		v11 = t9
-		t10 := int64(load64(mem, uint32(v0+i32(1168))))
+		t10 := int64(load64(mem, uint32(v0+i32(1936))))
 		v12 = t10
-		t11 := int64(load64(mem, uint32(v0+i32(1176))))
+		t11 := int64(load64(mem, uint32(v0+i32(1944))))
 		v13 = t11
-		t12 := int64(load64(mem, uint32(v0+i32(1184))))
+		t12 := int64(load64(mem, uint32(v0+i32(1952))))
 		v14 = t12
-		t13 := int64(load32(mem, uint32(v0+i32(928))))
+		t13 := int64(load32(mem, uint32(v0+i32(1696))))
 		v15 = t13
-		t14 := int64(load32(mem, uint32(v0+i32(936))))
+		t14 := int64(load32(mem, uint32(v0+i32(1704))))
 		v16 = t14
 		t15 := int32(load32(mem, uint32(v5)))
 		v17 = t15
@@ -15542,7 +15542,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
 		mem = m.memory
 		v18 = t19
-		t20 := int64(load64(mem, uint32(v0+i32(1192))))
+		t20 := int64(load64(mem, uint32(v0+i32(1960))))
 		v19 = t20
 		t21 := m._rlk_node_can_vote(v5)
 		mem = m.memory
@@ -15567,7 +15567,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		}
 		t24 := int64(uint64(p23) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(t22))+88, uint64(t24))
-		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1200)), uint32(i32(160)))
+		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1968)), uint32(i32(160)))
 		t25 := int64(load64(mem, uint64(uint32(v4))+104))
 		t26 := int64(load64(mem, uint32(v4+i32(112))))
 		t27 := int64(load64(mem, uint32(v4+i32(120))))
@@ -15817,9 +15817,9 @@ l0:
 				v6 = t27
 				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(65240))])
+					t28 := int32(mem[uint32(v0+v2+i32(66008))])
 					v8 = v0 + t28*i32(1528)
-					v9 = v8 + i32(840)
+					v9 = v8 + i32(1608)
 					t29 := m._rlk_node_state_of(v9)
 					mem = m.memory
 					if t29 != i32(2) {
@@ -15834,7 +15834,7 @@ l0:
 					mem = m.memory
 					v5 = t34
 					v7 = i32(1)
-					t35 := int64(load64(mem, uint32(v8+i32(896))))
+					t35 := int64(load64(mem, uint32(v8+i32(1664))))
 					if uint64(t35) <= uint64(v5) {
 						goto l5
 					}
@@ -16681,7 +16681,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	v3 = i32(28840)
 	mem := m.memory
 	{
-		t1 := int32(mem[uint64(uint32(v0))+65285])
+		t1 := int32(mem[uint64(uint32(v0))+66053])
 		if t1 != 0 {
 			goto l0
 		}
@@ -16699,7 +16699,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	}
 l0:
 	{
-		t5 := int32(mem[uint64(uint32(v0))+65284])
+		t5 := int32(mem[uint64(uint32(v0))+66052])
 		if t5 != 0 {
 			goto l1
 		}
@@ -16716,7 +16716,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(49736), i32(4), i64(0), v3, i32(32131), v2)
+		m._rlk_warn(v0+i32(50504), i32(4), i64(0), v3, i32(32131), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -16748,7 +16748,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							goto l2
 						}
 					}
-					mem[uint64(uint32(v0))+65284] = byte(i32(0))
+					mem[uint64(uint32(v0))+66052] = byte(i32(0))
 					goto l3
 				}
 				v5 = i32(0)
@@ -16760,12 +16760,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if uint32(v5) < uint32(v4) {
 				p5 = 1
 			}
-			mem[uint64(uint32(t4))+65284] = byte(p5)
+			mem[uint64(uint32(t4))+66052] = byte(p5)
 			if uint32(v5) >= uint32(v4) {
 				goto l3
 			}
 			{
-				t6 := v0 + i32(49848)
+				t6 := v0 + i32(50616)
 				v7 = v0 + i32(132)
 				t7 := m._rlk_tls_open(t6, v7, v3+i32(32), i32(1024))
 				mem = m.memory
@@ -16840,7 +16840,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		}
 	l3:
 		v9 = i32(0)
-		t18 := int32(mem[uint64(uint32(v0))+65285])
+		t18 := int32(mem[uint64(uint32(v0))+66053])
 		if t18 == 0 {
 			goto l8
 		}
@@ -16850,7 +16850,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if t19 != 0 {
 				goto l9
 			}
-			t20 := int32(load32(mem, uint64(uint32(v0))+65276))
+			t20 := int32(load32(mem, uint64(uint32(v0))+66044))
 			var p21 int32
 			if t20 != i32(0) {
 				p21 = 1
@@ -16978,7 +16978,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			}
 			v8 = i32(0)
-			t4 := int32(mem[uint64(uint32(v0))+65284])
+			t4 := int32(mem[uint64(uint32(v0))+66052])
 			if t4 != 0 {
 				goto l4
 			}
@@ -16991,7 +16991,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		}
 	l3:
 		v8 = i32(0)
-		t7 := int32(mem[uint64(uint32(v0))+65285])
+		t7 := int32(mem[uint64(uint32(v0))+66053])
 		if t7 == 0 {
 			goto l4
 		}
@@ -17001,7 +17001,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+65276))
+			t9 := int32(load32(mem, uint64(uint32(v0))+66044))
 			var p10 int32
 			if v2|t9 != i32(0) {
 				p10 = 1
@@ -22833,106 +22833,125 @@ func (m *Module) _rlk_debts_forget_reusable(v0 int32) {
 		}
 	}
 }
-func (m *Module) _rlk_debts_bequeath(v0 int32, v1 int64) {
-	var v2, v3, v4, v5, v6, v7 int32
+func (m *Module) _rlk_debts_bequeath(v0 int32, v1 int64) int32 {
+	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+92))
 		v2 = t0
-		if v2 == 0 {
-			return
+		if v2 != 0 {
+			goto l0
 		}
-	l7:
+		v3 = i32(0)
+		goto l1
+	}
+l0:
+	v3 = i32(0)
+l9:
+	{
+		t1 := int32(load32(mem, uint64(uint32(v0))+4))
+		v4 = v2 + (i32(0)-t1)*i32(24) + i32(-128)
+		v5 = i32(1)
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+4))
-			v3 = v2 + (i32(0)-t1)*i32(24) + i32(-128)
-			v4 = i32(1)
-			{
-				t2 := int32(mem[uint64(uint32(v2))+20])
-				v5 = t2
-				if v5 != 0 {
-					goto l1
-				}
-				t3 := int32(mem[uint64(uint32(v2))+18])
-				var p4 int32
-				if t3 != i32(0) {
-					p4 = 1
-				}
-				v4 = p4
+			t2 := int32(mem[uint64(uint32(v2))+20])
+			v6 = t2
+			if v6 != 0 {
+				goto l2
 			}
-		l1:
+			t3 := int32(mem[uint64(uint32(v2))+18])
+			var p4 int32
+			if t3 != i32(0) {
+				p4 = 1
+			}
+			v5 = p4
+		}
+	l2:
+		{
 			{
-				{
-					t5 := int32(mem[uint64(uint32(v3))+37])
-					if t5&i32(1) != 0 {
-						goto l2
-					}
-					t6 := int32(mem[uint64(uint32(v2))+16])
-					if t6|v5 == 0 {
-						goto l3
-					}
-					t7 := int64(load64(mem, uint64(uint32(v0))+336))
-					if !(t7 == 0) {
-						goto l4
-					}
+				t5 := int32(mem[uint64(uint32(v4))+37])
+				if t5&i32(1) != 0 {
 					goto l3
 				}
-			l2:
-				if v4 == 0 {
-					goto l3
+				v7 = i32(0)
+				t6 := int32(mem[uint64(uint32(v2))+16])
+				if t6|v6 == 0 {
+					goto l4
 				}
-			l4:
+				t7 := int64(load64(mem, uint64(uint32(v0))+336))
+				if !(t7 == 0) {
+					goto l5
+				}
+				goto l4
+			}
+		l3:
+			v7 = i32(1)
+			if v5 == 0 {
+				goto l4
+			}
+		l5:
+			{
 				t8 := int32(load32(mem, uint32(v0)))
-				v6 = t8
-				t9 := int32(load32(mem, uint64(uint32(v6))+64))
+				v8 = t8
+				t9 := int32(load32(mem, uint64(uint32(v8))+64))
 				if t9 == 0 {
-					goto l3
+					goto l6
 				}
-				v4 = i32(0)
-				v5 = i32(4)
-			l6:
+				v7 = i32(0)
+				v6 = i32(4)
+			l8:
 				{
 					{
 						t10 := int32(load32(mem, uint64(uint32(v0))+1508))
-						if i32_shr_u(t10, v4)&i32(1) == 0 {
-							goto l5
+						if i32_shr_u(t10, v7)&i32(1) == 0 {
+							goto l7
 						}
-						t11 := int32(load32(mem, uint64(uint32(v6))+60))
-						t12 := v3
-						v7 = t11 + v5
-						t13 := int32(load32(mem, uint32(v7)))
-						v6 = t12 + t13*i32(24)
-						mem[uint32(v6+i32(148))] = byte(i32(1))
-						store64(mem, uint32(v6+i32(136)), uint64(i64(-1)))
-						t14 := int32(mem[uint32(v6+i32(145))])
+						t11 := int32(load32(mem, uint64(uint32(v8))+60))
+						t12 := v4
+						v9 = t11 + v6
+						t13 := int32(load32(mem, uint32(v9)))
+						v8 = t12 + t13*i32(24)
+						mem[uint32(v8+i32(148))] = byte(i32(1))
+						store64(mem, uint32(v8+i32(136)), uint64(i64(-1)))
+						t14 := int32(mem[uint32(v8+i32(145))])
 						if t14 != 0 {
-							goto l5
+							goto l7
 						}
-						t15 := int32(load32(mem, uint64(uint32(v3))+32))
-						store32(mem, uint64(uint32(v3))+32, uint32(t15+i32(1)))
-						_ = m._owe(v7+i32(-4), v6+i32(128), i32(0), v1)
+						t15 := int32(load32(mem, uint64(uint32(v4))+32))
+						store32(mem, uint64(uint32(v4))+32, uint32(t15+i32(1)))
+						_ = m._owe(v9+i32(-4), v8+i32(128), i32(0), v1)
 						mem = m.memory
 					}
-				l5:
-					v5 = v5 + i32(1528)
-					v4 = v4 + i32(1)
+				l7:
+					v6 = v6 + i32(1528)
+					v7 = v7 + i32(1)
 					t17 := int32(load32(mem, uint32(v0)))
-					t18 := v4
-					v6 = t17
-					t19 := int32(load32(mem, uint64(uint32(v6))+64))
+					t18 := v7
+					v8 = t17
+					t19 := int32(load32(mem, uint64(uint32(v8))+64))
 					if uint32(t18) < uint32(t19) {
-						goto l6
+						goto l8
 					}
 				}
 			}
-		l3:
-			t20 := int32(load32(mem, uint32(v2)))
-			v2 = t20
-			if v2 != 0 {
-				goto l7
-			}
+		l6:
+			t20 := int32(mem[uint64(uint32(v4))+37])
+			v7 = t20 & i32(1)
+		}
+	l4:
+		t21 := v3
+		var p22 int32
+		if v7 != i32(0) {
+			p22 = 1
+		}
+		v3 = t21 | p22&v5
+		t23 := int32(load32(mem, uint32(v2)))
+		v2 = t23
+		if v2 != 0 {
+			goto l9
 		}
 	}
+l1:
+	return v3 & i32(1)
 }
 func (m *Module) _rlk_debts_forget(v0 int32) {
 	var v1 int32
@@ -24729,7 +24748,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 			panic("unreachable")
 		}
 		v8 = i32(0)
-		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(552)))
+		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1320)))
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 		store32(mem, uint32(v0), uint32(v1))
 		t1 := int64(load64(mem, uint32(v3)))
@@ -34024,65 +34043,67 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		if uint64(t1) > uint64(v1) {
 			goto l0
 		}
-		v4 = i32(32)
+		t2 := int32(mem[uint32(v0+i32(1436))])
+		v4 = t2
+		v5 = i32(32)
 		{
-			t2 := int32(load32(mem, uint32(v0)))
-			v3 = t2
-			t3 := int32(load32(mem, uint64(uint32(v3))+64))
-			v5 = t3
-			if v5 != 0 {
-				t4 := int32(load32(mem, uint64(uint32(v3))+60))
-				v3 = t4 + i32(16)
-				v7 = i32(0)
+			t3 := int32(load32(mem, uint32(v0)))
+			v3 = t3
+			t4 := int32(load32(mem, uint64(uint32(v3))+64))
+			v6 = t4
+			if v6 != 0 {
+				t5 := int32(load32(mem, uint64(uint32(v3))+60))
+				v3 = t5 + i32(16)
+				v8 = i32(0)
 			l5:
 				{
 					{
-						t5 := int32(load32(mem, uint32(v3+i32(-8))))
-						if t5 != i32(2) {
+						t6 := int32(load32(mem, uint32(v3+i32(-8))))
+						if t6 != i32(2) {
 							goto l3
 						}
-						t6 := int32(mem[uint32(v3+i32(-1))])
-						if t6 == 0 {
+						t7 := int32(mem[uint32(v3+i32(-1))])
+						if t7 == 0 {
 							goto l3
 						}
-						t7 := int32(load32(mem, uint32(v3)))
-						t8 := int32(load32(mem, uint64(uint32(v0))+4))
-						if t7 == t8 {
-							v4 = i32(32)
-							v6 = i32(1)
-							if v7 == i32(32) {
+						t8 := int32(load32(mem, uint32(v3)))
+						t9 := int32(load32(mem, uint64(uint32(v0))+4))
+						if t8 == t9 {
+							v5 = i32(32)
+							v7 = i32(1)
+							if v8 == i32(32) {
 								goto l2
 							}
-							v6 = i32(0)
+							v7 = i32(0)
 							{
-								t10 := int32(load32(mem, uint64(uint32(v0))+88))
-								if t10 != 0 {
-									v4 = v7
-									t11 := int32(mem[uint64(uint32(v0))+13])
-									if t11 != 0 {
+								t11 := int32(load32(mem, uint64(uint32(v0))+88))
+								if t11 != 0 {
+									v5 = v8
+									t12 := int32(mem[uint64(uint32(v0))+13])
+									if t12 != 0 {
 										goto l2
 									}
 									store64(mem, uint64(uint32(v0))+128, uint64(v1+i64(1000)))
 									v3 = i32(0)
 									goto l0
 								}
-								v4 = v7
+								v5 = v8
 								goto l2
 							}
 						}
 					}
 				l3:
 					v3 = v3 + i32(1528)
-					v6 = i32(1)
-					t9 := v5
-					v7 = v7 + i32(1)
-					if t9 != v7 {
+					v7 = i32(1)
+					t10 := v6
+					v8 = v8 + i32(1)
+					if t10 != v8 {
 						goto l5
 					}
 					goto l2
 				}
 			}
-			v6 = i32(1)
+			v7 = i32(1)
 			goto l2
 		}
 	l2:
@@ -34090,132 +34111,140 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		store64(mem, uint64(uint32(v0))+128, uint64(i64(-1)))
 		m._rlk_node_stop(v0)
 		mem = m.memory
-		m._rlk_debts_bequeath(v0, v1)
-		mem = m.memory
+		{
+			t13 := m._rlk_debts_bequeath(v0, v1)
+			mem = m.memory
+			if t13 == 0 {
+				goto l7
+			}
+			m._rlk_overlap_note_departure(v0, v4, v1)
+			mem = m.memory
+		}
+	l7:
 		m._rlk_debts_forget(v0)
 		mem = m.memory
-		t12 := int32(load32(mem, uint32(v0)))
-		m._rlk_guard_lost(t12, v1)
+		t14 := int32(load32(mem, uint32(v0)))
+		m._rlk_guard_lost(t14, v1)
 		mem = m.memory
 		mem[uint64(uint32(v0))+520] = byte(i32(0))
 		mem[uint64(uint32(v0))+584] = byte(i32(0))
 		{
-			t13 := int32(load32(mem, uint32(v0)))
-			t14 := int32(load32(mem, uint64(uint32(t13))+328))
-			v8 = t14
-			if v8 == 0 {
-				goto l7
+			t15 := int32(load32(mem, uint32(v0)))
+			t16 := int32(load32(mem, uint64(uint32(t15))+328))
+			v4 = t16
+			if v4 == 0 {
+				goto l8
 			}
-			v9 = i32_shl(i32(1), v4)
-		l13:
+			v9 = i32_shl(i32(1), v5)
+		l14:
 			{
-				t15 := int32(load32(mem, uint64(uint32(v0))+4))
-				t16 := v8
-				v10 = t15
-				v3 = t16 + v10<<4
+				t17 := int32(load32(mem, uint64(uint32(v0))+4))
+				t18 := v4
+				v10 = t17
+				v3 = t18 + v10<<4
 				store64(mem, uint32(v3+i32(280)), uint64(i64(0)))
 				store64(mem, uint32(v3+i32(288)), uint64(i64(-1)))
 				{
-					t17 := int32(load32(mem, uint64(uint32(v8))+216))
-					v7 = t17
-					if v7 == 0 {
-						goto l8
+					t19 := int32(load32(mem, uint64(uint32(v4))+216))
+					v8 = t19
+					if v8 == 0 {
+						goto l9
 					}
 					v11 = i32_rotl(i32(-2), v10)
 					{
-						v12 = v7 + v10*i32(24)
+						v12 = v8 + v10*i32(24)
 						v13 = v12 + i32(144)
-						t18 := int32(mem[uint32(v13)])
-						v4 = t18
-						if v4 == 0 {
-							goto l9
+						t20 := int32(mem[uint32(v13)])
+						v5 = t20
+						if v5 == 0 {
+							goto l10
 						}
-						t19 := int32(load32(mem, uint64(uint32(v7))+40))
-						t20 := int32(load32(mem, uint64(uint32(t19))+60))
-						t21 := int32(load32(mem, uint32(t20+v10*i32(1528)+i32(1508))))
-						v3 = t21
+						t21 := int32(load32(mem, uint64(uint32(v8))+40))
+						t22 := int32(load32(mem, uint64(uint32(t21))+60))
+						t23 := int32(load32(mem, uint32(t22+v10*i32(1528)+i32(1508))))
+						v3 = t23
 						if v3 == 0 {
-							goto l9
+							goto l10
 						}
-						v7 = v7 + i32(144)
-					l11:
+						v8 = v8 + i32(144)
+					l12:
 						{
 							{
 								if v3&i32(1) == 0 {
-									goto l10
+									goto l11
 								}
-								t22 := int32(mem[uint32(v7)])
-								if t22 != 0 {
-									goto l10
+								t24 := int32(mem[uint32(v8)])
+								if t24 != 0 {
+									goto l11
 								}
-								mem[uint32(v7)] = byte(i32(1))
-								t23 := int32(mem[uint32(v13)])
-								v4 = t23
+								mem[uint32(v8)] = byte(i32(1))
+								t25 := int32(mem[uint32(v13)])
+								v5 = t25
 							}
-						l10:
-							if v4&i32(255) == 0 {
-								goto l9
+						l11:
+							if v5&i32(255) == 0 {
+								goto l10
 							}
-							v7 = v7 + i32(24)
-							var p24 int32
+							v8 = v8 + i32(24)
+							var p26 int32
 							if uint32(v3) > uint32(i32(1)) {
-								p24 = 1
+								p26 = 1
 							}
-							v5 = p24
+							v6 = p26
 							v3 = int32(uint32(v3) >> 1)
-							if v5 != 0 {
-								goto l11
+							if v6 != 0 {
+								goto l12
 							}
 						}
 					}
-				l9:
+				l10:
 					store64(mem, uint32(v13), uint64(i64(0)))
 					store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
 					store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
-					t25 := int32(load32(mem, uint64(uint32(v8))+216))
-					v3 = t25
-					t26 := int32(load32(mem, uint64(uint32(v3))+60))
-					store32(mem, uint64(uint32(v3))+60, uint32(t26&v11))
-					t27 := int32(load32(mem, uint64(uint32(v3))+64))
-					store32(mem, uint64(uint32(v3))+64, uint32(t27&v11))
-					if v6 != 0 {
-						goto l8
+					t27 := int32(load32(mem, uint64(uint32(v4))+216))
+					v3 = t27
+					t28 := int32(load32(mem, uint64(uint32(v3))+60))
+					store32(mem, uint64(uint32(v3))+60, uint32(t28&v11))
+					t29 := int32(load32(mem, uint64(uint32(v3))+64))
+					store32(mem, uint64(uint32(v3))+64, uint32(t29&v11))
+					if v7 != 0 {
+						goto l9
 					}
 					{
-						t28 := int32(load32(mem, uint64(uint32(v3))+68))
-						v5 = t28
-						t29 := v5
-						v7 = i32_shl(i32(1), v10)
-						if t29&v7 == 0 {
-							goto l12
+						t30 := int32(load32(mem, uint64(uint32(v3))+68))
+						v6 = t30
+						t31 := v6
+						v8 = i32_shl(i32(1), v10)
+						if t31&v8 == 0 {
+							goto l13
 						}
-						store32(mem, uint64(uint32(v3))+68, uint32(v5&v11|v9))
+						store32(mem, uint64(uint32(v3))+68, uint32(v6&v11|v9))
 					}
-				l12:
-					t30 := int32(load32(mem, uint32(v3+i32(72))))
-					v5 = t30
-					if v5&v7 == 0 {
-						goto l8
+				l13:
+					t32 := int32(load32(mem, uint32(v3+i32(72))))
+					v6 = t32
+					if v6&v8 == 0 {
+						goto l9
 					}
-					store32(mem, uint64(uint32(v3))+72, uint32(v5&v11|v9))
+					store32(mem, uint64(uint32(v3))+72, uint32(v6&v11|v9))
 				}
-			l8:
-				t31 := int32(load32(mem, uint64(uint32(v8))+20))
-				v8 = t31
-				if v8 != 0 {
-					goto l13
+			l9:
+				t33 := int32(load32(mem, uint64(uint32(v4))+20))
+				v4 = t33
+				if v4 != 0 {
+					goto l14
 				}
 			}
 		}
-	l7:
+	l8:
 		m._rlk_overlap_forget(v0)
 		mem = m.memory
 		v3 = i32(1)
-		t32 := int32(load32(mem, uint32(v0)))
-		v7 = t32
-		t33 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v2), uint32(t33+i32(1)))
-		m._rlk_trace(v7, i32(22801), v2)
+		t34 := int32(load32(mem, uint32(v0)))
+		v8 = t34
+		t35 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v2), uint32(t35+i32(1)))
+		m._rlk_trace(v8, i32(22801), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -42002,8 +42031,103 @@ l6:
 		}
 	}
 }
+func (m *Module) _rlk_overlap_note_departure(v0, v1 int32, v2 int64) {
+	var v3 int32
+	var v4 int64
+	var v5 int32
+	var v6, v7 int64
+	mem := m.memory
+	t0 := int32(load32(mem, uint32(v0+i32(1508))))
+	v3 = t0
+	t1 := int64(load64(mem, uint64(uint32(v0))+1488))
+	v4 = t1
+	t2 := int32(load32(mem, uint32(v0)))
+	v5 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+4))
+	v0 = v5 + t3*i32(24)
+	store32(mem, uint32(v0+i32(580)), uint32(v1))
+	store32(mem, uint32(v0+i32(576)), uint32(v3))
+	t4 := int64(load32(mem, uint32(v5+i32(12))))
+	v6 = t4
+	t5 := int64(load32(mem, uint64(uint32(v5))+8))
+	v7 = t5
+	store64(mem, uint32(v0+i32(560)), uint64(v4))
+	t6 := int64(uint64(v6*v7+i64(999)) / uint64(i64(1000)))
+	t7 := v0 + i32(568)
+	v7 = v7*i64(1000) + t6 + v2 + i64(2000)
+	p8 := v7
+	if uint64(v7) < uint64(v2) {
+		p8 = i64(-1)
+	}
+	store64(mem, uint32(t7), uint64(p8))
+}
+func (m *Module) _rlk_overlap_meets_departed(v0 int32) int32 {
+	var v1, v2, v3 int32
+	var v4 int64
+	var v5 int32
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint32(v0)))
+		v1 = t0
+		t1 := int32(load32(mem, uint64(uint32(v1))+64))
+		if t1 != 0 {
+			v2 = i32(580)
+			v3 = i32(0)
+		l4:
+			{
+				t2 := int64(load64(mem, uint64(uint32(v0))+1488))
+				v4 = t2
+				if v4 == 0 {
+					goto l1
+				}
+				{
+					v5 = v1 + v2
+					t3 := int64(load64(mem, uint32(v5+i32(-20))))
+					if t3 != v4 {
+						goto l2
+					}
+					t4 := int32(load32(mem, uint32(v5)))
+					t5 := int32(mem[uint64(uint32(v0))+1436])
+					if t4 != t5 {
+						goto l2
+					}
+					t6 := int32(load32(mem, uint32(v5+i32(-4))))
+					t7 := int32(load32(mem, uint64(uint32(v0))+4))
+					if i32_shr_u(t6, t7)&i32(1) != 0 {
+						goto l2
+					}
+					{
+						t8 := int32(load32(mem, uint64(uint32(v1))+4))
+						t9 := int32(load32(mem, uint32(v1)))
+						t10 := int32(load32(mem, uint32(t9)))
+						t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
+						mem = m.memory
+						t12 := int64(load64(mem, uint32(v5+i32(-12))))
+						if uint64(t11) >= uint64(t12) {
+							goto l3
+						}
+						return i32(1)
+					}
+				l3:
+					t13 := int32(load32(mem, uint32(v0)))
+					v1 = t13
+				}
+			l2:
+				v2 = v2 + i32(24)
+				v3 = v3 + i32(1)
+				t14 := int32(load32(mem, uint64(uint32(v1))+64))
+				if uint32(v3) < uint32(t14) {
+					goto l4
+				}
+			}
+		l1:
+			return i32(0)
+		}
+		return i32(0)
+	}
+}
 func (m *Module) _rlk_overlap_forget(v0 int32) {
-	var v1, v2, v3, v4, v5, v6 int32
+	var v1, v2, v3, v4, v5, v6, v7, v8 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint32(v0)))
@@ -42013,35 +42137,36 @@ func (m *Module) _rlk_overlap_forget(v0 int32) {
 		if v2 == 0 {
 			return
 		}
-		v3 = v2 & i32(3)
+		v3 = v2 & i32(1)
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		v4 = i32_rotl(i32(-2), t2)
 		t3 := int32(load32(mem, uint64(uint32(v1))+60))
 		v5 = t3
-		v1 = i32(0)
-		if uint32(v2+i32(-1)) < uint32(i32(3)) {
+		v6 = i32(0)
+		if v2 == i32(1) {
 			goto l1
 		}
-		v0 = v5 + i32(4564)
-		v6 = v2 & i32(-4)
-		v1 = i32(0)
+		v0 = v1 + i32(600)
+		v7 = v5 + i32(3036)
+		v8 = v2 & i32(-2)
+		v6 = i32(0)
 	l2:
 		{
-			t4 := int32(load32(mem, uint32(v0)))
-			store32(mem, uint32(v0), uint32(t4&v4))
-			v2 = v0 + i32(-3056)
-			t5 := int32(load32(mem, uint32(v2)))
-			store32(mem, uint32(v2), uint32(t5&v4))
-			v2 = v0 + i32(-1528)
+			t4 := int32(load32(mem, uint32(v7)))
+			store32(mem, uint32(v7), uint32(t4&v4))
+			t5 := int32(load32(mem, uint32(v0)))
+			store32(mem, uint32(v0), uint32(t5&v4))
+			v2 = v7 + i32(-1528)
 			t6 := int32(load32(mem, uint32(v2)))
 			store32(mem, uint32(v2), uint32(t6&v4))
-			v2 = v0 + i32(1528)
+			v2 = v0 + i32(-24)
 			t7 := int32(load32(mem, uint32(v2)))
 			store32(mem, uint32(v2), uint32(t7&v4))
-			v0 = v0 + i32(6112)
-			t8 := v6
-			v1 = v1 + i32(4)
-			if t8 != v1 {
+			v0 = v0 + i32(48)
+			v7 = v7 + i32(3056)
+			t8 := v8
+			v6 = v6 + i32(2)
+			if t8 != v6 {
 				goto l2
 			}
 		}
@@ -42049,17 +42174,12 @@ func (m *Module) _rlk_overlap_forget(v0 int32) {
 		if v3 == 0 {
 			return
 		}
-		v0 = v5 + v1*i32(1528) + i32(1508)
-	l3:
-		{
-			t9 := int32(load32(mem, uint32(v0)))
-			store32(mem, uint32(v0), uint32(t9&v4))
-			v0 = v0 + i32(1528)
-			v3 = v3 + i32(-1)
-			if v3 != 0 {
-				goto l3
-			}
-		}
+		v0 = v5 + v6*i32(1528) + i32(1508)
+		t9 := int32(load32(mem, uint32(v0)))
+		store32(mem, uint32(v0), uint32(t9&v4))
+		v0 = v1 + v6*i32(24) + i32(576)
+		t10 := int32(load32(mem, uint32(v0)))
+		store32(mem, uint32(v0), uint32(t10&v4))
 	}
 }
 func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
@@ -46921,7 +47041,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(64)))
 }
-func (m *Module) fn466(v0 int32, v1 int64) {
+func (m *Module) fn468(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -47165,7 +47285,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn468(v0 int32, v1 int64) {
+func (m *Module) fn470(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -47403,7 +47523,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn471(v0, v1, v2 int32) {
+func (m *Module) fn473(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -47423,7 +47543,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn472(v0, v1, v2, v3 int32) {
+func (m *Module) fn474(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -47676,7 +47796,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(68)))
 }
-func (m *Module) fn474(v0 int32, v1 int64) {
+func (m *Module) fn476(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8 int64
 	mem := m.memory
@@ -50264,18 +50384,31 @@ l0:
 	m.___stack_pointer = v3 + i32(272)
 }
 func (m *Module) _rlk_votes_is_excluded(v0, v1 int32) int32 {
-	var v2 int32
+	var v2, v3 int32
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0+i32(92))])
 		v2 = t0
 		if v2 != 0 {
-			t1 := int32(load32(mem, uint64(uint32(v0))+208))
-			t2 := int32(load32(mem, uint64(uint32(t1))+60))
-			t3 := int32(load32(mem, uint64(uint32(v0))+212))
-			t4 := int32(load32(mem, uint32(v0+i32(80))))
-			t5 := m._rlk_attempt_owed_part(t2+v1*i32(1528), t3, t4, v2)
-			return t5
+			v3 = i32(1)
+			{
+				t1 := int32(load32(mem, uint64(uint32(v0))+208))
+				t2 := int32(load32(mem, uint64(uint32(t1))+60))
+				v1 = v1 * i32(1528)
+				t3 := int32(load32(mem, uint64(uint32(v0))+212))
+				t4 := int32(load32(mem, uint32(v0+i32(80))))
+				t5 := m._rlk_attempt_owed_part(t2+v1, t3, t4, v2)
+				mem = m.memory
+				if t5 != 0 {
+					goto l1
+				}
+				t6 := int32(load32(mem, uint64(uint32(v0))+208))
+				t7 := int32(load32(mem, uint64(uint32(t6))+60))
+				t8 := m._rlk_overlap_meets_departed(t7 + v1)
+				v3 = t8
+			}
+		l1:
+			return v3
 		}
 		return i32(0)
 	}
@@ -50830,7 +50963,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn501(v0+i32(224), v3)
+						t60 := m.fn503(v0+i32(224), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -50875,7 +51008,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn501(v0+i32(224), v3)
+					t68 := m.fn503(v0+i32(224), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -50915,7 +51048,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn501(v0+i32(224), v3)
+			t75 := m.fn503(v0+i32(224), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -50927,7 +51060,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn501(v0, v1 int32) int32 {
+func (m *Module) fn503(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -51132,59 +51265,96 @@ l0:
 func (m *Module) _rlk_votes_note_ours(v0, v1, v2, v3 int32) {
 	var v4, v5 int32
 	var v6, v7 int64
-	t0 := m._rlk_votes_count(v0, v1)
-	v4 = t0
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+216))
-	v5 = t1
 	{
+		t0 := int32(mem[uint32(v0+i32(92))])
+		v4 = t0
 		if v4 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(256)
-		t2 := int32(load32(mem, uint32(v4)))
-		t3 := int32(load32(mem, uint64(uint32(v5))+56))
-		store32(mem, uint32(v4), uint32(t2|t3&i32_shl(i32(1), v1)))
-		m._rlk_votes_note(v0, v1, i32(0), v2, v3)
+		t1 := int32(load32(mem, uint64(uint32(v0))+208))
+		t2 := int32(load32(mem, uint64(uint32(t1))+60))
+		v5 = t2 + v1*i32(1528)
+		t3 := int64(load64(mem, uint64(uint32(v5))+32))
+		t4 := int64(load64(mem, uint64(uint32(v0))+224))
+		if uint64(t3) < uint64(t4) {
+			goto l0
+		}
+		{
+			t5 := int32(load32(mem, uint64(uint32(v0))+212))
+			t6 := int32(load32(mem, uint32(v0+i32(80))))
+			t7 := m._rlk_attempt_owed_part(v5, t5, t6, v4)
+			mem = m.memory
+			if t7 != 0 {
+				goto l1
+			}
+			t8 := int32(load32(mem, uint64(uint32(v0))+208))
+			t9 := int32(load32(mem, uint64(uint32(t8))+60))
+			t10 := m._rlk_overlap_meets_departed(t9 + v1*i32(1528))
+			mem = m.memory
+			if t10 == 0 {
+				goto l0
+			}
+		}
+	l1:
+		m._rlk_votes_note(v0, v1, i32(2), i32(4), i32(0))
 		mem = m.memory
 		return
 	}
 l0:
+	t11 := m._rlk_votes_count(v0, v1)
+	mem = m.memory
+	v4 = t11
+	t12 := int32(load32(mem, uint64(uint32(v0))+216))
+	v5 = t12
 	{
-		t4 := int32(mem[uint32(v5+v1*i32(24)+i32(149))])
-		if t4 == 0 {
-			goto l1
+		if v4 == 0 {
+			goto l2
+		}
+		v4 = v0 + i32(256)
+		t13 := int32(load32(mem, uint32(v4)))
+		t14 := int32(load32(mem, uint64(uint32(v5))+56))
+		store32(mem, uint32(v4), uint32(t13|t14&i32_shl(i32(1), v1)))
+		m._rlk_votes_note(v0, v1, i32(0), v2, v3)
+		mem = m.memory
+		return
+	}
+l2:
+	{
+		t15 := int32(mem[uint32(v5+v1*i32(24)+i32(149))])
+		if t15 == 0 {
+			goto l3
 		}
 		m._rlk_votes_note_refusal(v0, v1, i32(2), v3)
 		mem = m.memory
 		return
 	}
-l1:
-	t5 := int32(load32(mem, uint64(uint32(v0))+208))
-	v4 = t5
-	t6 := int32(load32(mem, uint64(uint32(v4))+60))
-	t7 := int32(load32(mem, uint64(uint32(v4))+4))
-	t8 := int32(load32(mem, uint32(v4)))
-	t9 := int32(load32(mem, uint32(t8)))
-	t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
+l3:
+	t16 := int32(load32(mem, uint64(uint32(v0))+208))
+	v3 = t16
+	t17 := int32(load32(mem, uint64(uint32(v3))+60))
+	t18 := int32(load32(mem, uint64(uint32(v3))+4))
+	t19 := int32(load32(mem, uint32(v3)))
+	t20 := int32(load32(mem, uint32(t19)))
+	t21 := m.t0[uint(t20)].(func(int32) int64)(t18)
 	mem = m.memory
-	t11 := t6 + v1*i32(1528)
-	v6 = t10
-	t12 := m._rlk_early_from_us(t11, v6)
+	t22 := t17 + v1*i32(1528)
+	v6 = t21
+	t23 := m._rlk_early_from_us(t22, v6)
 	mem = m.memory
-	v7 = t12
-	v4 = v0 + v1<<4
-	v5 = v4 + i32(281)
-	t13 := int32(mem[uint32(v5)])
-	mem[uint32(v5)] = byte(t13 & i32(252))
-	t14 := v4 + i32(288)
+	v7 = t23
+	v3 = v0 + v1<<4
+	v4 = v3 + i32(281)
+	t24 := int32(mem[uint32(v4)])
+	mem[uint32(v4)] = byte(t24 & i32(252))
+	t25 := v3 + i32(288)
 	v6 = v7 - v6
-	p15 := v6
+	p26 := v6
 	if uint64(v6) > uint64(v7) {
-		p15 = i64(0)
+		p26 = i64(0)
 	}
-	t16 := int64(uint64(p15) / uint64(i64(1000)))
-	store64(mem, uint32(t14), uint64(t16+i64(1)))
+	t27 := int64(uint64(p26) / uint64(i64(1000)))
+	store64(mem, uint32(t25), uint64(t27+i64(1)))
 	m._rlk_votes_note(v0, v1, i32(2), i32(7), i32(0))
 }
 func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
@@ -51301,7 +51471,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn501(v0+i32(224), v5)
+			t24 := m.fn503(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -52396,13 +52566,13 @@ l0:
 		v4 = t2
 		t3 := int32(load32(mem, uint64(uint32(v4))+64))
 		if t3 != 0 {
-			v5 = i32(148)
+			v5 = i32(1508)
+			v6 = i32(148)
 			var p4 int32
 			if v2 != i32(4) {
 				p4 = 1
 			}
-			v6 = p4
-			v7 = i32(0)
+			v7 = p4
 			v8 = i32(0)
 			v9 = i32(0)
 		l14:
@@ -52413,19 +52583,19 @@ l0:
 				}
 				{
 					{
-						if v6 != 0 {
+						if v7 != 0 {
 							goto l3
 						}
 						v11 = i32(1)
 						t5 := int32(load32(mem, uint64(uint32(v0))+216))
-						t6 := int32(mem[uint32(t5+v5+i32(-4))])
+						t6 := int32(mem[uint32(t5+v6+i32(-4))])
 						v12 = t6
 						{
 							{
 								{
 									t7 := int32(load32(mem, uint64(uint32(v4))+60))
-									v4 = t7 + v7
-									t8 := int32(load32(mem, uint32(v4+i32(8))))
+									v4 = t7 + v5
+									t8 := int32(load32(mem, uint32(v4+i32(-1500))))
 									v13 = t8
 									switch v13 {
 									case 1:
@@ -52438,7 +52608,7 @@ l0:
 										v11 = p11
 										fallthrough
 									default:
-										t12 := int32(mem[uint32(v4+i32(14))])
+										t12 := int32(mem[uint32(v4+i32(-1494))])
 										var p13 int32
 										if t12 == 0 {
 											p13 = 1
@@ -52466,7 +52636,7 @@ l0:
 								v11 = i32(9)
 								t16 := int32(load32(mem, uint64(uint32(v0))+212))
 								t17 := int32(load32(mem, uint64(uint32(v0))+80))
-								t18 := m._rlk_attempt_owed(v4, t16, t17, v15)
+								t18 := m._rlk_attempt_owed(v4+i32(-1508), t16, t17, v15)
 								mem = m.memory
 								if t18 != 0 {
 									goto l10
@@ -52483,22 +52653,22 @@ l0:
 							}
 							t19 := int32(load32(mem, uint64(uint32(v0))+208))
 							t20 := int32(load32(mem, uint64(uint32(t19))+60))
-							v14 = t20 + v7
-							t21 := int32(mem[uint32(v14+i32(15))])
+							v14 = t20 + v5
+							t21 := int32(mem[uint32(v14+i32(-1493))])
 							if t21 == 0 {
 								goto l11
 							}
-							t22 := int32(load32(mem, uint32(v14+i32(8))))
+							t22 := int32(load32(mem, uint32(v14+i32(-1500))))
 							if t22 != i32(2) {
 								goto l11
 							}
-							t23 := int32(load32(mem, uint32(v14+i32(1508))))
-							t24 := int32(load32(mem, uint32(v14+i32(16))))
+							t23 := int32(load32(mem, uint32(v14)))
+							t24 := int32(load32(mem, uint32(v14+i32(-1492))))
 							if i32_shr_u(t23, t24)&i32(1) == 0 {
 								goto l11
 							}
 							t25 := int32(load32(mem, uint64(uint32(v0))+216))
-							t26 := int32(mem[uint32(t25+v5)])
+							t26 := int32(mem[uint32(t25+v6)])
 							if t26 != 0 {
 								goto l11
 							}
@@ -52519,7 +52689,7 @@ l0:
 							goto l10
 						}
 						v11 = i32(7)
-						t33 := int32(mem[uint32(v4+i32(13))])
+						t33 := int32(mem[uint32(v4+i32(-1495))])
 						if t33 == 0 {
 							goto l12
 						}
@@ -52536,18 +52706,25 @@ l0:
 						t35 := int32(load32(mem, uint64(uint32(v4))+60))
 						t36 := int32(load32(mem, uint64(uint32(v0))+212))
 						t37 := int32(load32(mem, uint64(uint32(v0))+80))
-						t38 := m._rlk_attempt_owed_part(t35+v7, t36, t37, v14)
+						t38 := m._rlk_attempt_owed_part(t35+v5+i32(-1508), t36, t37, v14)
 						mem = m.memory
 						if t38 != 0 {
 							goto l10
 						}
+						t39 := int32(load32(mem, uint64(uint32(v0))+208))
+						t40 := int32(load32(mem, uint64(uint32(t39))+60))
+						t41 := m._rlk_overlap_meets_departed(t40 + v5 + i32(-1508))
+						mem = m.memory
+						if t41 != 0 {
+							goto l10
+						}
 					}
 				l13:
-					t39 := int32(load32(mem, uint64(uint32(v0))+216))
-					t40 := int32(load32(mem, uint64(uint32(v0))+240))
-					t41 := m._rlk_attempt_ask(t39, v8, v2, t40, v3)
+					t42 := int32(load32(mem, uint64(uint32(v0))+216))
+					t43 := int32(load32(mem, uint64(uint32(v0))+240))
+					t44 := m._rlk_attempt_ask(t42, v8, v2, t43, v3)
 					mem = m.memory
-					v11 = t41
+					v11 = t44
 					if v11 != 0 {
 						goto l10
 					}
@@ -52559,14 +52736,14 @@ l0:
 				m._rlk_votes_note_failure(v0, v8, v11, i32(0))
 				mem = m.memory
 			l2:
-				v5 = v5 + i32(24)
-				v7 = v7 + i32(1528)
+				v6 = v6 + i32(24)
+				v5 = v5 + i32(1528)
 				v8 = v8 + i32(1)
-				t42 := int32(load32(mem, uint64(uint32(v0))+208))
-				t43 := v8
-				v4 = t42
-				t44 := int32(load32(mem, uint64(uint32(v4))+64))
-				if uint32(t43) < uint32(t44) {
+				t45 := int32(load32(mem, uint64(uint32(v0))+208))
+				t46 := v8
+				v4 = t45
+				t47 := int32(load32(mem, uint64(uint32(v4))+64))
+				if uint32(t46) < uint32(t47) {
 					goto l14
 				}
 			}
@@ -55471,7 +55648,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 										}
 									}
 								l26:
-									t45 := int32(mem[uint64(uint32(v1))+70176])
+									t45 := int32(mem[uint64(uint32(v1))+70944])
 									if t45 == 0 {
 										goto l29
 									}
@@ -55503,7 +55680,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l31:
-					t51 := int32(mem[uint64(uint32(v1))+70176])
+					t51 := int32(mem[uint64(uint32(v1))+70944])
 					p52 := i32(0)
 					if t51 != 0 {
 						p52 = i32(-10)
@@ -55917,8 +56094,8 @@ func (m *Module) _rlk_plain_register(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+65288))
-	store32(mem, uint64(uint32(v0))+65288, uint32(t1+i32(1)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+66056))
+	store32(mem, uint64(uint32(v0))+66056, uint32(t1+i32(1)))
 }
 func (m *Module) _rlk_plain_free(v0 int32) {
 	var v1, v2, v3 int32
@@ -55952,11 +56129,11 @@ func (m *Module) _rlk_plain_free(v0 int32) {
 			}
 		}
 	l1:
-		t6 := int32(mem[uint32(v1+i32(70179))])
+		t6 := int32(mem[uint32(v1+i32(70947))])
 		if t6 != 0 {
 			goto l2
 		}
-		t7 := int32(mem[uint32(v1+i32(70177))])
+		t7 := int32(mem[uint32(v1+i32(70945))])
 		if t7 != 0 {
 			goto l2
 		}
@@ -56011,7 +56188,7 @@ func (m *Module) _tell(v0, v1, v2 int32) {
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(v4))+28))
 		t7 := int32(load32(mem, uint64(uint32(v4))+32))
-		m._rlk_warn_of_max_hold(t5+i32(49736), t6, t7)
+		m._rlk_warn_of_max_hold(t5+i32(50504), t6, t7)
 		mem = m.memory
 	}
 l1:
@@ -56075,7 +56252,7 @@ l1:
 				}
 			}
 		l6:
-			t18 := int32(mem[uint64(uint32(v7))+70176])
+			t18 := int32(mem[uint64(uint32(v7))+70944])
 			p19 := i32(0)
 			if t18 != 0 {
 				p19 = i32(-10)
@@ -56150,7 +56327,7 @@ l1:
 			t27 := int32(int8(mem[uint64(uint32(v0))+172]))
 			v1 = t27
 			t28 := int32(load32(mem, uint32(v4)))
-			v2 = t28 + i32(70108)
+			v2 = t28 + i32(70876)
 			t29 := int32(mem[uint64(uint32(v0))+173])
 			store32(mem, uint32(v2), uint32(t29))
 			store32(mem, uint64(uint32(v3))+88, uint32(v1))
@@ -56226,7 +56403,7 @@ l1:
 				v5 = p37 << 3
 			}
 		l19:
-			v2 = v2 + i32(70108)
+			v2 = v2 + i32(70876)
 			store32(mem, uint32(v2), uint32(v5))
 			t39 := v4
 			t40 := v7
@@ -56256,7 +56433,7 @@ l1:
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn555(v0 int32) {
+func (m *Module) fn557(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -56299,8 +56476,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v2))+65288))
-	store32(mem, uint64(uint32(v2))+65288, uint32(t7+i32(-1)))
+	t7 := int32(load32(mem, uint64(uint32(v2))+66056))
+	store32(mem, uint64(uint32(v2))+66056, uint32(t7+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _rlk_permit_why(v0, v1 int32) int32 {
@@ -68293,7 +68470,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn696(v0, v1 int32) {
+func (m *Module) fn698(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -68313,7 +68490,7 @@ func (m *Module) fn696(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn697(v0, v1 int32) {
+func (m *Module) fn699(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -68363,7 +68540,7 @@ func (m *Module) fn697(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn698(v0 int32) {
+func (m *Module) fn700(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -70748,7 +70925,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(368), v2)
 }
-func (m *Module) fn716(v0 int32, v1 int64) {
+func (m *Module) fn718(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -74276,7 +74453,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn753(v0, v1, v2 int32) {
+func (m *Module) fn755(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -74355,7 +74532,7 @@ func (m *Module) fn753(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn754(v0, v1, v2 int32) {
+func (m *Module) fn756(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -74406,7 +74583,7 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9272))))
 					if t11 != i64(0) {
-						t14 := m.fn755(v0, v3+i32(48))
+						t14 := m.fn757(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -74513,7 +74690,7 @@ func (m *Module) fn754(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn755(v0, v1 int32) int32 {
+func (m *Module) fn757(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -74692,7 +74869,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn755(v0, v3)
+				_ = m.fn757(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -74987,7 +75164,7 @@ l3:
 l2:
 	m.___stack_pointer = v2 + i32(1264)
 }
-func (m *Module) fn759(v0, v1, v2 int32) {
+func (m *Module) fn761(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -76131,10 +76308,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn775(v0, v1, v2, v3, v4+i32(8))
+	m.fn777(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn775(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn777(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -76479,7 +76656,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn775(v0, v1, v4, v5, v6+i32(8))
+	m.fn777(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -76515,7 +76692,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn775(v0, v1, v2, v6, v4+i32(8))
+	m.fn777(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -77456,7 +77633,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn797(v0, v1 int32) {
+func (m *Module) fn799(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -77516,7 +77693,7 @@ func (m *Module) fn797(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn798(v0, v1 int32) {
+func (m *Module) fn800(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -77579,7 +77756,7 @@ func (m *Module) fn798(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn799(v0 int32) {
+func (m *Module) fn801(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -78308,7 +78485,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(159)))
 }
-func (m *Module) fn804(v0 int32, v1 int64) {
+func (m *Module) fn806(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -83413,7 +83590,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p9 = i32(2)
 				}
-				m.fn844(t10, t11, p9, v2+i32(4))
+				m.fn846(t10, t11, p9, v2+i32(4))
 				mem = m.memory
 				if v4 == v3 {
 					goto l1
@@ -83488,7 +83665,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+2580, uint32(t7))
 	m._dial(v2)
 }
-func (m *Module) fn844(v0, v1, v2, v3 int32) {
+func (m *Module) fn846(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(208)
@@ -83707,7 +83884,7 @@ l0:
 	store32(mem, uint64(uint32(v2))+212, uint32(i32(0)))
 	m._redisAsyncFree(v2)
 }
-func (m *Module) fn848(v0, v1 int32) {
+func (m *Module) fn850(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -83848,7 +84025,7 @@ func (m *Module) fn848(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn849(v0, v1 int32) {
+func (m *Module) fn851(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -83978,7 +84155,7 @@ func (m *Module) fn849(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn850(v0 int32) {
+func (m *Module) fn852(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(224)
@@ -84108,7 +84285,7 @@ func (m *Module) fn850(v0 int32) {
 					p29 = v0
 				}
 				store32(mem, uint64(uint32(t30))+8, uint32(p29))
-				m.fn844(v2, i32(0), i32(3), v1+i32(4))
+				m.fn846(v2, i32(0), i32(3), v1+i32(4))
 				mem = m.memory
 			}
 		l11:
@@ -84144,7 +84321,7 @@ func (m *Module) fn850(v0 int32) {
 				if uint32(v0+i32(-5)) < uint32(i32(-3)) {
 					p37 = i32(2)
 				}
-				m.fn844(t38, t39, p37, v1+i32(212))
+				m.fn846(t38, t39, p37, v1+i32(212))
 				mem = m.memory
 				if v5 == v0 {
 					goto l0
@@ -84173,9 +84350,9 @@ l0:
 	m.___stack_pointer = v1 + i32(224)
 }
 func (m *Module) _on_long_reply(v0, v1, v2 int32) {
-	m.fn852(v0, v1, v2)
+	m.fn854(v0, v1, v2)
 }
-func (m *Module) fn852(v0, v1, v2 int32) {
+func (m *Module) fn854(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
@@ -84467,7 +84644,7 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t53 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn853(v2, t53+i32(8788))
+			m.fn855(v2, t53+i32(8788))
 			mem = m.memory
 			goto l0
 		default:
@@ -84476,7 +84653,7 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn853(v2, t55+i32(8788))
+			m.fn855(v2, t55+i32(8788))
 			mem = m.memory
 			m._close_connection(v2)
 			mem = m.memory
@@ -84501,7 +84678,7 @@ func (m *Module) fn852(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(512)
 }
-func (m *Module) fn853(v0, v1 int32) {
+func (m *Module) fn855(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -89620,7 +89797,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t10+i32(60056)), uint32(i32(171)))
+			store32(mem, uint32(t10+i32(60824)), uint32(i32(171)))
 			goto l1
 		}
 	l0:
@@ -89659,7 +89836,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t16+i32(60056)), uint32(i32(171)))
+			store32(mem, uint32(t16+i32(60824)), uint32(i32(171)))
 			goto l1
 		}
 	l2:
@@ -89686,7 +89863,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l4
 			}
 			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t24+i32(60056)), uint32(i32(171)))
+			store32(mem, uint32(t24+i32(60824)), uint32(i32(171)))
 		}
 	l4:
 		t25 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -89737,7 +89914,7 @@ func (m *Module) _on_warning(v0, v1 int32) {
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-	t1 := int32(mem[uint32(t0+i32(60068))])
+	t1 := int32(mem[uint32(t0+i32(60836))])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(81780)
@@ -89769,7 +89946,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 	_ = m._redlock_client_close(t0, i32(172), i32(0))
 }
-func (m *Module) fn922(v0, v1, v2, v3 int32) {
+func (m *Module) fn924(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -89778,7 +89955,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(81776), t1)
 	return t2
 }
-func (m *Module) fn924(v0, v1, v2, v3 int32) {
+func (m *Module) fn926(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -90347,7 +90524,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn938(v0, v1, v2, v3 int32) {
+func (m *Module) fn940(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -90388,7 +90565,7 @@ func (m *Module) fn938(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn939(v0, v1, v2, v3 int32) {
+func (m *Module) fn941(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -90415,7 +90592,7 @@ func (m *Module) fn939(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn940(v0, v1, v2, v3 int32) {
+func (m *Module) fn942(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -90556,7 +90733,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn942(v0, v1, v2, v3 int32) {
+func (m *Module) fn944(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -90592,7 +90769,7 @@ func (m *Module) fn942(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn943(v0, v1, v2, v3 int32) {
+func (m *Module) fn945(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -90639,7 +90816,7 @@ func (m *Module) fn943(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn944(v0, v1, v2, v3 int32) {
+func (m *Module) fn946(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -91819,7 +91996,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(183))
 }
-func (m *Module) fn1001(v0 int32) {
+func (m *Module) fn1003(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -92225,7 +92402,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(81616))
 	}
 }
-func (m *Module) fn1032(v0 int32, v1 int64) {
+func (m *Module) fn1034(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -96974,7 +97151,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1076(v0 int32) {
+func fn1078(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -96990,7 +97167,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1076(v0)
+		fn1078(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -104628,7 +104805,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1119()
+									m.fn1121()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -105164,7 +105341,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1119() {
+func (m *Module) fn1121() {
 	_ = m._fputs(i32(69473), i32(81656))
 	_abort()
 	panic("unreachable")
@@ -107769,11 +107946,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1152(v0, v1 int32) int32 {
+func fn1154(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1152(v0, v1)
+	t0 := fn1154(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
