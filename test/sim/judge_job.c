@@ -112,7 +112,8 @@ void sim_job_answered(const struct sim_conn *conn, const struct sim_message *mes
 	unsigned i, j;
 
 	if (message->request->op != RLK_OP_INSPECT || message->request->late ||
-	    !message->answer.held || conn->client->nodes[conn->node].barred) {
+	    !message->answer.held || conn->client->nodes[conn->node].barred ||
+	    !sim_reply_is_confirmed(conn)) {
 		return;
 	}
 	for (job = sim->jobs; job != NULL; job = job->next) {

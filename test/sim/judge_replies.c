@@ -127,8 +127,7 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 		    lock->client->index, lock->resource);
 }
 
-/* The client may have to discard a reply from a master whose trust has lapsed. */
-static bool is_confirmed(const struct sim_conn *conn)
+bool sim_reply_is_confirmed(const struct sim_conn *conn)
 {
 	const struct rlk_node *node = &conn->client->nodes[conn->node];
 	const struct rlk_node *voter = node->term.group != NULL ? node : node->stand_in.principal;
@@ -153,7 +152,7 @@ static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 	if (message->answer.held) {
 		replies->shown |= UINT32_C(1) << conn->node;
 		memset(replies->empty, 0, sizeof replies->empty);
-	} else if (remembers(conn) && is_confirmed(conn)) {
+	} else if (remembers(conn) && sim_reply_is_confirmed(conn)) {
 		replies->empty[conn->node]++;
 		check_rival_is_gone(lock);
 	}
@@ -168,7 +167,8 @@ static void note_unless_held(struct sim_lock *lock, const struct sim_conn *conn,
 	if (look != NULL && request->asker == &look->survey.asker) {
 		note_look(lock, conn, message);
 	} else if (request->op == RLK_OP_ACQUIRE && lock->core->state == RLK_ACQUIRING &&
-		   request->round == lock->core->round.serial && lock->replies.refused_us == 0) {
+		   request->round == lock->core->round.serial && lock->replies.refused_us == 0 &&
+		   sim_reply_is_confirmed(conn)) {
 		lock->replies.refused_us = sim->now_us;
 	}
 }

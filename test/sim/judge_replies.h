@@ -22,6 +22,9 @@ struct sim_replies {
 
 void sim_replies_asked(struct sim_lock *lock);
 void sim_replies_answered(const struct sim_conn *conn, const struct sim_message *message);
+/* A client may have to discard a reply from a master whose trust has lapsed, so no judge may expect
+ * it to act on one. */
+bool sim_reply_is_confirmed(const struct sim_conn *conn);
 /* The lock's lease has begun. */
 void sim_replies_begun(const struct sim_lock *lock);
 /* Check what on_waiting would report now. */
