@@ -116,6 +116,7 @@ static void put_down(struct sim_resource *about, struct sim_lease *lease)
 static void take_up(struct sim_resource *about, struct sim_lease *lease)
 {
 	lease->since_us = sim->now_us;
+	lease->ttl_us = lease->lock != NULL ? rlk_us(lease->lock->core->config.ttl_ms) : RLK_NEVER;
 	lease->prev = NULL;
 	lease->next = about->leases;
 	if (lease->next != NULL) {

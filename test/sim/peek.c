@@ -1,6 +1,7 @@
 /* peek.c - a program asks who has a lock, or drains its client; the judge checks the answer.
  *
- *   1. A query is answered once, and never says "free" of a lease that was valid throughout.
+ *   1. A query is answered once, and never says "free" of a lease that was valid throughout,
+ *      unless it takes longer than that lease's TTL: see holder.c.
  *   2. When a drain is over, the client holds no lock, and gets none afterwards. */
 #include <stdlib.h>
 
@@ -23,7 +24,9 @@ static void check_free(const struct question *question)
 		return;
 	}
 	for (lease = question->about->leases; lease != NULL; lease = lease->next) {
-		sim_fail_if(lease->since_us <= question->asked_us && lease->until_us > sim->now_us,
+		sim_fail_if(lease->since_us <= question->asked_us &&
+				    lease->until_us > sim->now_us &&
+				    sim->now_us - question->asked_us < lease->ttl_us,
 			    "client %u is told that %s is free, which was held all the time",
 			    question->client->index, question->about->name);
 	}

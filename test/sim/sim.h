@@ -204,6 +204,7 @@ struct sim_lease {
 	struct sim_lock *lock;	       /* NULL: another library's. */
 	uint64_t since_us;	       /* By the world's time. */
 	uint64_t until_us;	       /* Likewise; 0: it is not among them. */
+	uint64_t ttl_us;	       /* RLK_NEVER: another library's. */
 	bool shared;		       /* A reader's. */
 };
 
