@@ -78,7 +78,8 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	}
 	heir = find_heir(node);
 	/* It still votes for its heir, so disconnecting would fail the requests in flight. */
-	if (heir != RLK_NODES_MAX && node->in_flight > 0 && !node->suspect) {
+	if (heir != RLK_NODES_MAX && node->state == RLK_UP && !node->suspect &&
+	    node->in_flight > 0) {
 		node->leaves_us = now_us + BUSY_US;
 		return false;
 	}
