@@ -34047,64 +34047,75 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		v4 = t2
 		v5 = i32(32)
 		{
-			t3 := int32(load32(mem, uint32(v0)))
-			v3 = t3
-			t4 := int32(load32(mem, uint64(uint32(v3))+64))
-			v6 = t4
-			if v6 != 0 {
-				t5 := int32(load32(mem, uint64(uint32(v3))+60))
-				v3 = t5 + i32(16)
-				v8 = i32(0)
-			l5:
+			{
+				t3 := int32(load32(mem, uint32(v0)))
+				v3 = t3
+				t4 := int32(load32(mem, uint64(uint32(v3))+64))
+				v6 = t4
+				if v6 != 0 {
+					goto l1
+				}
+				v7 = i32(1)
+				goto l2
+			}
+		l1:
+			t5 := int32(load32(mem, uint64(uint32(v3))+60))
+			v3 = t5 + i32(16)
+			v8 = i32(0)
+		l5:
+			{
 				{
-					{
-						t6 := int32(load32(mem, uint32(v3+i32(-8))))
-						if t6 != i32(2) {
-							goto l3
-						}
-						t7 := int32(mem[uint32(v3+i32(-1))])
-						if t7 == 0 {
-							goto l3
-						}
-						t8 := int32(load32(mem, uint32(v3)))
-						t9 := int32(load32(mem, uint64(uint32(v0))+4))
-						if t8 == t9 {
-							v5 = i32(32)
-							v7 = i32(1)
-							if v8 == i32(32) {
-								goto l2
-							}
-							v7 = i32(0)
-							{
-								t11 := int32(load32(mem, uint64(uint32(v0))+88))
-								if t11 != 0 {
-									v5 = v8
-									t12 := int32(mem[uint64(uint32(v0))+13])
-									if t12 != 0 {
-										goto l2
-									}
-									store64(mem, uint64(uint32(v0))+128, uint64(v1+i64(1000)))
-									v3 = i32(0)
-									goto l0
-								}
-								v5 = v8
-								goto l2
-							}
-						}
+					t6 := int32(load32(mem, uint32(v3+i32(-8))))
+					if t6 != i32(2) {
+						goto l3
 					}
-				l3:
-					v3 = v3 + i32(1528)
-					v7 = i32(1)
-					t10 := v6
-					v8 = v8 + i32(1)
-					if t10 != v8 {
-						goto l5
+					t7 := int32(mem[uint32(v3+i32(-1))])
+					if t7 == 0 {
+						goto l3
 					}
+					t8 := int32(load32(mem, uint32(v3)))
+					t9 := int32(load32(mem, uint64(uint32(v0))+4))
+					if t8 == t9 {
+						goto l4
+					}
+				}
+			l3:
+				v3 = v3 + i32(1528)
+				v7 = i32(1)
+				t10 := v6
+				v8 = v8 + i32(1)
+				if t10 != v8 {
+					goto l5
+				}
+				goto l2
+			}
+		l4:
+			v5 = i32(32)
+			v7 = i32(1)
+			if v8 == i32(32) {
+				goto l2
+			}
+			v7 = i32(0)
+			{
+				t11 := int32(load32(mem, uint64(uint32(v0))+8))
+				if t11 != i32(2) {
+					goto l6
+				}
+				t12 := int32(mem[uint64(uint32(v0))+13])
+				if t12 != 0 {
+					goto l6
+				}
+				v5 = v8
+				t13 := int32(load32(mem, uint64(uint32(v0))+88))
+				if t13 == 0 {
 					goto l2
 				}
+				store64(mem, uint64(uint32(v0))+128, uint64(v1+i64(1000)))
+				v3 = i32(0)
+				goto l0
 			}
-			v7 = i32(1)
-			goto l2
+		l6:
+			v5 = v8
 		}
 	l2:
 		mem[uint64(uint32(v0))+136] = byte(i32(1))
@@ -34112,9 +34123,9 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		m._rlk_node_stop(v0)
 		mem = m.memory
 		{
-			t13 := m._rlk_debts_bequeath(v0, v1)
+			t14 := m._rlk_debts_bequeath(v0, v1)
 			mem = m.memory
-			if t13 == 0 {
+			if t14 == 0 {
 				goto l7
 			}
 			m._rlk_overlap_note_departure(v0, v4, v1)
@@ -34123,30 +34134,30 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 	l7:
 		m._rlk_debts_forget(v0)
 		mem = m.memory
-		t14 := int32(load32(mem, uint32(v0)))
-		m._rlk_guard_lost(t14, v1)
+		t15 := int32(load32(mem, uint32(v0)))
+		m._rlk_guard_lost(t15, v1)
 		mem = m.memory
 		mem[uint64(uint32(v0))+520] = byte(i32(0))
 		mem[uint64(uint32(v0))+584] = byte(i32(0))
 		{
-			t15 := int32(load32(mem, uint32(v0)))
-			t16 := int32(load32(mem, uint64(uint32(t15))+328))
-			v4 = t16
+			t16 := int32(load32(mem, uint32(v0)))
+			t17 := int32(load32(mem, uint64(uint32(t16))+328))
+			v4 = t17
 			if v4 == 0 {
 				goto l8
 			}
 			v9 = i32_shl(i32(1), v5)
 		l14:
 			{
-				t17 := int32(load32(mem, uint64(uint32(v0))+4))
-				t18 := v4
-				v10 = t17
-				v3 = t18 + v10<<4
+				t18 := int32(load32(mem, uint64(uint32(v0))+4))
+				t19 := v4
+				v10 = t18
+				v3 = t19 + v10<<4
 				store64(mem, uint32(v3+i32(280)), uint64(i64(0)))
 				store64(mem, uint32(v3+i32(288)), uint64(i64(-1)))
 				{
-					t19 := int32(load32(mem, uint64(uint32(v4))+216))
-					v8 = t19
+					t20 := int32(load32(mem, uint64(uint32(v4))+216))
+					v8 = t20
 					if v8 == 0 {
 						goto l9
 					}
@@ -34154,15 +34165,15 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 					{
 						v12 = v8 + v10*i32(24)
 						v13 = v12 + i32(144)
-						t20 := int32(mem[uint32(v13)])
-						v5 = t20
+						t21 := int32(mem[uint32(v13)])
+						v5 = t21
 						if v5 == 0 {
 							goto l10
 						}
-						t21 := int32(load32(mem, uint64(uint32(v8))+40))
-						t22 := int32(load32(mem, uint64(uint32(t21))+60))
-						t23 := int32(load32(mem, uint32(t22+v10*i32(1528)+i32(1508))))
-						v3 = t23
+						t22 := int32(load32(mem, uint64(uint32(v8))+40))
+						t23 := int32(load32(mem, uint64(uint32(t22))+60))
+						t24 := int32(load32(mem, uint32(t23+v10*i32(1528)+i32(1508))))
+						v3 = t24
 						if v3 == 0 {
 							goto l10
 						}
@@ -34173,24 +34184,24 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 								if v3&i32(1) == 0 {
 									goto l11
 								}
-								t24 := int32(mem[uint32(v8)])
-								if t24 != 0 {
+								t25 := int32(mem[uint32(v8)])
+								if t25 != 0 {
 									goto l11
 								}
 								mem[uint32(v8)] = byte(i32(1))
-								t25 := int32(mem[uint32(v13)])
-								v5 = t25
+								t26 := int32(mem[uint32(v13)])
+								v5 = t26
 							}
 						l11:
 							if v5&i32(255) == 0 {
 								goto l10
 							}
 							v8 = v8 + i32(24)
-							var p26 int32
+							var p27 int32
 							if uint32(v3) > uint32(i32(1)) {
-								p26 = 1
+								p27 = 1
 							}
-							v6 = p26
+							v6 = p27
 							v3 = int32(uint32(v3) >> 1)
 							if v6 != 0 {
 								goto l12
@@ -34201,36 +34212,36 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 					store64(mem, uint32(v13), uint64(i64(0)))
 					store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
 					store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
-					t27 := int32(load32(mem, uint64(uint32(v4))+216))
-					v3 = t27
-					t28 := int32(load32(mem, uint64(uint32(v3))+60))
-					store32(mem, uint64(uint32(v3))+60, uint32(t28&v11))
-					t29 := int32(load32(mem, uint64(uint32(v3))+64))
-					store32(mem, uint64(uint32(v3))+64, uint32(t29&v11))
+					t28 := int32(load32(mem, uint64(uint32(v4))+216))
+					v3 = t28
+					t29 := int32(load32(mem, uint64(uint32(v3))+60))
+					store32(mem, uint64(uint32(v3))+60, uint32(t29&v11))
+					t30 := int32(load32(mem, uint64(uint32(v3))+64))
+					store32(mem, uint64(uint32(v3))+64, uint32(t30&v11))
 					if v7 != 0 {
 						goto l9
 					}
 					{
-						t30 := int32(load32(mem, uint64(uint32(v3))+68))
-						v6 = t30
-						t31 := v6
+						t31 := int32(load32(mem, uint64(uint32(v3))+68))
+						v6 = t31
+						t32 := v6
 						v8 = i32_shl(i32(1), v10)
-						if t31&v8 == 0 {
+						if t32&v8 == 0 {
 							goto l13
 						}
 						store32(mem, uint64(uint32(v3))+68, uint32(v6&v11|v9))
 					}
 				l13:
-					t32 := int32(load32(mem, uint32(v3+i32(72))))
-					v6 = t32
+					t33 := int32(load32(mem, uint32(v3+i32(72))))
+					v6 = t33
 					if v6&v8 == 0 {
 						goto l9
 					}
 					store32(mem, uint64(uint32(v3))+72, uint32(v6&v11|v9))
 				}
 			l9:
-				t33 := int32(load32(mem, uint64(uint32(v4))+20))
-				v4 = t33
+				t34 := int32(load32(mem, uint64(uint32(v4))+20))
+				v4 = t34
 				if v4 != 0 {
 					goto l14
 				}
@@ -34240,10 +34251,10 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		m._rlk_overlap_forget(v0)
 		mem = m.memory
 		v3 = i32(1)
-		t34 := int32(load32(mem, uint32(v0)))
-		v8 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+4))
-		store32(mem, uint32(v2), uint32(t35+i32(1)))
+		t35 := int32(load32(mem, uint32(v0)))
+		v8 = t35
+		t36 := int32(load32(mem, uint64(uint32(v0))+4))
+		store32(mem, uint32(v2), uint32(t36+i32(1)))
 		m._rlk_trace(v8, i32(22801), v2)
 	}
 l0:
