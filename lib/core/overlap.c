@@ -28,6 +28,19 @@ static bool share_a_list(const struct rlk_node *a, const struct rlk_node *b)
 	return (lists[0] & both) == both || (lists[1] & both) == both;
 }
 
+/* After a failover, leases still rest on the keys of a former master. */
+static bool has_reached(const struct rlk_node *node, uint64_t process)
+{
+	size_t i;
+
+	for (i = 0; i < sizeof node->overlap.former / sizeof process; i++) {
+		if (node->overlap.former[i] == process) {
+			return true;
+		}
+	}
+	return node->overlap.process == process;
+}
+
 /* Two lists may name one server in different ways. Such *twins* take turns to vote as their
  * connections break, so a release that is pending on one can delete a key of the other. */
 static void find_twins(struct rlk_node *node)
@@ -37,8 +50,7 @@ static void find_twins(struct rlk_node *node)
 	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
 		struct rlk_node *other = &node->cluster->nodes[i];
 
-		if (other != node && !other->left &&
-		    other->overlap.process == node->overlap.process &&
+		if (other != node && !other->left && has_reached(other, node->overlap.process) &&
 		    other->term.voter == node->term.voter && !share_a_list(node, other)) {
 			node->overlap.twins |= UINT32_C(1) << i;
 			other->overlap.twins |= UINT32_C(1) << node->index;
@@ -48,7 +60,13 @@ static void find_twins(struct rlk_node *node)
 
 void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment)
 {
-	node->overlap.process = digest(enrolment->run_id, 1);
+	uint64_t process = digest(enrolment->run_id, 1), *former = node->overlap.former;
+
+	if (process != node->overlap.process) {
+		memmove(former + 1, former, sizeof node->overlap.former - sizeof *former);
+		former[0] = node->overlap.process;
+	}
+	node->overlap.process = process;
 	node->overlap.address = digest(enrolment->ip, enrolment->port);
 	find_twins(node);
 }

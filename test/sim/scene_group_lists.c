@@ -205,6 +205,24 @@ TEST(a_release_that_waited_for_a_new_node_spares_the_later_lease_of_its_twin)
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
 
+TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
+{
+	struct sim_lock *lock;
+
+	scene_migration(GROUP, 0);
+	sim_run(10 * MS);
+	lock = scene_ours(alice);
+	sim_cut(alice, 1, 1500 * MS);
+	ck_assert(sim_move(alice, GROUP, PLAIN));
+	(void)sim_released(lock);
+	ck_assert_uint_eq(alice->nodes[1].debt_count, 1);
+	scene_holding(lock);
+	scene_depose();
+	sim_run(3 * S);
+	ck_assert_int_eq(alice->nodes[1].state, RLK_UP);
+	ck_assert_uint_eq(alice->nodes[1].counts.asked, 0);
+}
+
 TEST(an_own_token_is_not_used_again_while_a_twin_owes_its_release)
 {
 	struct sim_lock *lock;
