@@ -344,6 +344,7 @@ struct rlk_attempt *rlk_attempt_new(struct rlk_cluster *cluster, struct rlk_name
 	attempt->pins = 1;
 	if (own_len > 0) {
 		attempt->own_token = true;
+		cluster->last_own = attempt;
 		attempt->token_len = (uint8_t)own_len;
 		memcpy(attempt->token, own, own_len);
 	}
@@ -530,15 +531,17 @@ void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us)
 	}
 }
 
-void rlk_debts_forget_reusable(struct rlk_node *node)
+void rlk_debts_forget_reusable(struct rlk_node *node, bool has_new_twin)
 {
 	struct rlk_claim *debt, *next;
 
 	for (debt = node->debts; debt != NULL; debt = next) {
 		const struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
+		bool may_arrive = debt->stray && node->counts.ups > 0;
+		bool may_go = has_new_twin || (!may_arrive && attempt != node->cluster->last_own);
 
 		next = debt->next;
-		if (attempt->own_token && attempt->owner == NULL) {
+		if (attempt->own_token && attempt->owner == NULL && may_go) {
 			rlk_node_withdraw_release(node, &attempt->asker);
 			debt->release_sent = false;
 			settle(node, debt);

@@ -123,8 +123,9 @@ void rlk_debts_sweep(struct rlk_node *node, uint64_t now_us);
  * It does not wait for a stray debt that was answered, which is repeated until its key expires,
  * nor for a node that cannot have the key. */
 unsigned rlk_debts_unanswered(const struct rlk_node *node);
-/* Drop those whose token the program may have used again since. The node must not be up. */
-void rlk_debts_forget_reusable(struct rlk_node *node);
+/* Drop those whose token the program may have used again since. The node must not be up.
+ * Unless it @has_new_twin, keep those of the latest attempt and those that may still arrive. */
+void rlk_debts_forget_reusable(struct rlk_node *node, bool has_new_twin);
 /* The node leaves. Its twins take over the debts that must keep an own token from being reused,
  * and those for the keys of generated tokens, whose release can never hit a later lease.
  * Returns true if there is a debt of the first kind. */

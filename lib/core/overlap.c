@@ -71,6 +71,22 @@ void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolme
 	find_twins(node);
 }
 
+bool rlk_overlap_may_have_twin(const struct rlk_node *node)
+{
+	unsigned i;
+
+	for (i = 0; i < node->cluster->node_count; i++) {
+		const struct rlk_node *other = &node->cluster->nodes[i];
+
+		if (other != node && !other->left && other->counts.ups > 0 &&
+		    (node->overlap.twins >> i & 1) == 0 && other->term.voter == node->term.voter &&
+		    !share_a_list(node, other)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Another node may connect to that server only later, and so never become a twin. */
 void rlk_overlap_note_departure(const struct rlk_node *node, unsigned voter, uint64_t now_us)
 {

@@ -223,6 +223,26 @@ TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
 	ck_assert_uint_eq(alice->nodes[1].counts.asked, 0);
 }
 
+TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_restarted_server)
+{
+	struct sim_lock *lock;
+
+	scene_migration(GROUP, 0);
+	sim_run(10 * MS);
+	lock = scene_ours(alice);
+	sim_cut(alice, 1, 500 * MS);
+	ck_assert(sim_move(alice, GROUP, PLAIN));
+	(void)sim_released(lock);
+	ck_assert_uint_eq(alice->nodes[1].debt_count, 1);
+	scene_holding(lock);
+	sim_cut(alice, 0, HOUR);
+	sim_group_stop(the_group, 0, SIM_KEEPS_ALL, false);
+	sim_group_start(the_group, 0);
+	sim_run(3 * S);
+	ck_assert_int_eq(alice->nodes[1].state, RLK_UP);
+	ck_assert_uint_eq(alice->nodes[1].counts.asked, 0);
+}
+
 TEST(an_own_token_is_not_used_again_while_a_twin_owes_its_release)
 {
 	struct sim_lock *lock;
