@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 191)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn468, m.fn470, m.fn473, m.fn474, m.fn476, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn557, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn698, m.fn699, m._on_pong, m.fn700, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn718, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn755, m.fn756, m.fn761, m._on_checked, m._on_enrolled, m.fn799, m.fn800, m._on_greeted, m._on_subscribed, m.fn806, m.fn801, m._on_unasked, m.fn850, m.fn851, m._on_retry, m._on_long_reply, m.fn854, m.fn852, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn924, m.fn926, m._on_changed, m._on_peeked, m.fn940, m.fn941, m.fn942, m.fn944, m.fn945, m.fn946, m._strcmp, m.fn1003, m.fn1034, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn469, m.fn471, m.fn474, m.fn475, m.fn477, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn558, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn699, m.fn700, m._on_pong, m.fn701, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn719, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn756, m.fn757, m.fn762, m._on_checked, m._on_enrolled, m.fn800, m.fn801, m._on_greeted, m._on_subscribed, m.fn807, m.fn802, m._on_unasked, m.fn851, m.fn852, m._on_retry, m._on_long_reply, m.fn855, m.fn853, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn925, m.fn927, m._on_changed, m._on_peeked, m.fn941, m.fn942, m.fn943, m.fn945, m.fn946, m.fn947, m._strcmp, m.fn1004, m.fn1035, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -7250,7 +7250,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v9 = p3
 			t4 := int32(load32(mem, uint64(uint32(v9))+8))
 			t5 := int32(load32(mem, uint32(v9)))
-			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(70992), t4)
+			t6 := m.t0[uint(t5)].(func(int32, int32, int32) int32)(i32(1), i32(72024), t4)
 			mem = m.memory
 			v4 = t6
 			if v4 != 0 {
@@ -7268,7 +7268,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		store32(mem, uint32(v4+i32(128)), uint32(t9))
 		v10 = v4 + i32(132)
 		memory_copy(mem, uint32(v10), uint32(v8+i32(16)), uint32(i32(136)))
-		mem[uint64(uint32(v4))+66053] = byte(v5)
+		mem[uint64(uint32(v4))+67085] = byte(v5)
 		store32(mem, uint32(v4), uint32(v1))
 		v11 = v4 + i32(4)
 		m._rlk_process_note(v11)
@@ -7364,7 +7364,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 		l4:
 			t37 := int64(load64(mem, uint64(uint32(v8))+160))
-			m._rlk_mark_write(v4+i32(66064), t37)
+			m._rlk_mark_write(v4+i32(67096), t37)
 			mem = m.memory
 			t38 := int32(load32(mem, uint64(uint32(v2))+4))
 			t39 := v4
@@ -7374,12 +7374,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				p40 = v9
 			}
 			v9 = p40
-			store32(mem, uint64(uint32(t39))+66004, uint32(v9))
+			store32(mem, uint64(uint32(t39))+67036, uint32(v9))
 			t41 := m._rlk_calloc(v4, v9*i32(12312))
 			mem = m.memory
 			t42 := v4
 			v3 = t41
-			store32(mem, uint64(uint32(t42))+66000, uint32(v3))
+			store32(mem, uint64(uint32(t42))+67032, uint32(v3))
 			{
 				{
 					if v3 == 0 {
@@ -7398,7 +7398,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 						memory_copy(mem, uint32(v3+v1), uint32(v9), uint32(i32(6928)))
 						v1 = v1 + i32(12312)
 						v9 = v9 + i32(6928)
-						t44 := int32(load32(mem, uint64(uint32(v4))+66000))
+						t44 := int32(load32(mem, uint64(uint32(v4))+67032))
 						v3 = t44
 						if v3 != 0 {
 							goto l7
@@ -7461,7 +7461,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
-			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(1608), t61, t62|i64(1))
+			m._rlk_cluster_init(t60, p59, v4, v8+i32(176), v4+i32(1616), t61, t62|i64(1))
 			mem = m.memory
 			{
 				t63 := m._rlk_credentials_files_open(v4, v2, v7)
@@ -7498,7 +7498,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			v16 = t71
 			t72 := int32(load32(mem, uint64(uint32(v4))+224))
 			v17 = t72
-			t73 := int32(load32(mem, uint64(uint32(v4))+66000))
+			t73 := int32(load32(mem, uint64(uint32(v4))+67032))
 			v18 = t73
 			t74 := int32(load32(mem, uint32(v4)))
 			v19 = t74
@@ -7516,49 +7516,49 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				v9 = p77
 			}
 		l11:
-			v21 = v4 + i32(50504)
-			store64(mem, uint64(uint32(v4))+50516, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+50512, uint32(v1))
-			store32(mem, uint64(uint32(v4))+50508, uint32(v11))
-			store32(mem, uint64(uint32(v4))+50504, uint32(v19))
-			store32(mem, uint64(uint32(v4))+50552, uint32(v1))
-			store32(mem, uint64(uint32(v4))+50548, uint32(v1))
-			store32(mem, uint64(uint32(v4))+50544, uint32(v3))
-			store32(mem, uint64(uint32(v4))+50540, uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+50536, uint32(i32(24)))
-			store64(mem, uint32(v4+i32(50524)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(50532)), uint32(i32(0)))
+			v21 = v4 + i32(51536)
+			store64(mem, uint64(uint32(v4))+51548, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+51544, uint32(v1))
+			store32(mem, uint64(uint32(v4))+51540, uint32(v11))
+			store32(mem, uint64(uint32(v4))+51536, uint32(v19))
+			store32(mem, uint64(uint32(v4))+51584, uint32(v1))
+			store32(mem, uint64(uint32(v4))+51580, uint32(v1))
+			store32(mem, uint64(uint32(v4))+51576, uint32(v3))
+			store32(mem, uint64(uint32(v4))+51572, uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+51568, uint32(i32(24)))
+			store64(mem, uint32(v4+i32(51556)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(51564)), uint32(i32(0)))
 			t78 := int32(mem[uint64(uint32(v4))+232])
 			v3 = t78
-			memory_zero(mem, uint32(v4+i32(50556)), uint32(i32(252)))
-			store64(mem, uint64(uint32(v4))+50812, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+50808, uint32(v18))
-			store64(mem, uint32(v4+i32(50820)), uint64(i64(0)))
-			store32(mem, uint32(v4+i32(50828)), uint32(i32(0)))
-			store32(mem, uint64(uint32(v4))+50864, uint32(v10))
-			store32(mem, uint64(uint32(v4))+50860, uint32(v14))
-			store32(mem, uint64(uint32(v4))+50856, uint32(v5))
-			store32(mem, uint64(uint32(v4))+50852, uint32(v15))
-			store32(mem, uint64(uint32(v4))+50848, uint32(v13))
-			store32(mem, uint64(uint32(v4))+50844, uint32(v1))
-			store32(mem, uint64(uint32(v4))+50836, uint32(v16))
-			store32(mem, uint64(uint32(v4))+50832, uint32(v17))
-			store32(mem, uint64(uint32(v4))+50840, uint32(v4))
-			memory_zero(mem, uint32(v4+i32(50868)), uint32(i32(9964)))
-			mem[uint64(uint32(v4))+60838] = byte(v9)
-			mem[uint64(uint32(v4))+60837] = byte(v12)
-			mem[uint64(uint32(v4))+60836] = byte(i32(0))
-			store32(mem, uint64(uint32(v4))+60832, uint32(v7))
-			memory_zero(mem, uint32(v4+i32(60839)), uint32(i32(5145)))
-			store64(mem, uint64(uint32(v4))+65986, uint64(i64(0)))
-			mem[uint64(uint32(v4))+65985] = byte(v3)
+			memory_zero(mem, uint32(v4+i32(51588)), uint32(i32(252)))
+			store64(mem, uint64(uint32(v4))+51844, uint64(i64(0)))
+			store32(mem, uint64(uint32(v4))+51840, uint32(v18))
+			store64(mem, uint32(v4+i32(51852)), uint64(i64(0)))
+			store32(mem, uint32(v4+i32(51860)), uint32(i32(0)))
+			store32(mem, uint64(uint32(v4))+51896, uint32(v10))
+			store32(mem, uint64(uint32(v4))+51892, uint32(v14))
+			store32(mem, uint64(uint32(v4))+51888, uint32(v5))
+			store32(mem, uint64(uint32(v4))+51884, uint32(v15))
+			store32(mem, uint64(uint32(v4))+51880, uint32(v13))
+			store32(mem, uint64(uint32(v4))+51876, uint32(v1))
+			store32(mem, uint64(uint32(v4))+51868, uint32(v16))
+			store32(mem, uint64(uint32(v4))+51864, uint32(v17))
+			store32(mem, uint64(uint32(v4))+51872, uint32(v4))
+			memory_zero(mem, uint32(v4+i32(51900)), uint32(i32(9964)))
+			mem[uint64(uint32(v4))+61870] = byte(v9)
+			mem[uint64(uint32(v4))+61869] = byte(v12)
+			mem[uint64(uint32(v4))+61868] = byte(i32(0))
+			store32(mem, uint64(uint32(v4))+61864, uint32(v7))
+			memory_zero(mem, uint32(v4+i32(61871)), uint32(i32(5145)))
+			store64(mem, uint64(uint32(v4))+67018, uint64(i64(0)))
+			mem[uint64(uint32(v4))+67017] = byte(v3)
 			t79 := v4
 			var p80 int32
 			if v20 == i32(3) {
 				p80 = 1
 			}
-			mem[uint64(uint32(t79))+65984] = byte(p80)
-			store64(mem, uint32(v4+i32(65992)), uint64(i64(0)))
+			mem[uint64(uint32(t79))+67016] = byte(p80)
+			store64(mem, uint32(v4+i32(67024)), uint64(i64(0)))
 			{
 				{
 					t81 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -7631,12 +7631,12 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(50504), i32(6), i64(0), i32(69618), i32(32131), v8)
+			m._rlk_warn(v4+i32(51536), i32(6), i64(0), i32(69618), i32(32131), v8)
 			mem = m.memory
 		}
 	l18:
 		v9 = i32(0)
-		store32(mem, uint64(uint32(v4))+60832, uint32(i32(0)))
+		store32(mem, uint64(uint32(v4))+61864, uint32(i32(0)))
 		t90 := int32(load32(mem, uint32(v4)))
 		v7 = v4 + i32(16)
 		_ = m._uv_prepare_init(t90, v7)
@@ -7651,7 +7651,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		t96 := int32(load32(mem, uint32(v4)))
 		_ = m._uv_idle_init(t96, v4+i32(88))
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+70948, uint32(i32(4)))
+		store32(mem, uint64(uint32(v4))+71980, uint32(i32(4)))
 		store64(mem, uint64(uint32(v4))+104, uint64(i64(-1)))
 		store32(mem, uint64(uint32(v4))+56, uint32(v4))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4))
@@ -7685,7 +7685,7 @@ func (m *Module) _on_prepare(v0 int32) {
 	v2 = t1
 	mem[uint32(v1)] = byte(i32(0))
 	{
-		t2 := int32(mem[uint32(v0+i32(70945))])
+		t2 := int32(mem[uint32(v0+i32(71977))])
 		if t2 != 0 {
 			return
 		}
@@ -7713,12 +7713,12 @@ func (m *Module) _on_check(v0 int32) {
 	mem[uint32(v0+i32(112))] = byte(i32(1))
 	mem[uint32(v0+i32(114))] = byte(i32(0))
 	{
-		t1 := int32(load32(mem, uint32(v0+i32(60844))))
+		t1 := int32(load32(mem, uint32(v0+i32(61876))))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
 		}
-		v2 = v0 + i32(50504)
+		v2 = v0 + i32(51536)
 	l3:
 		{
 			{
@@ -7741,7 +7741,7 @@ func (m *Module) _on_check(v0 int32) {
 				if t4 != t5 {
 					goto l0
 				}
-				t6 := int32(load32(mem, uint64(uint32(v0))+60844))
+				t6 := int32(load32(mem, uint64(uint32(v0))+61876))
 				v1 = t6
 			}
 		l2:
@@ -7751,7 +7751,7 @@ func (m *Module) _on_check(v0 int32) {
 			mem = m.memory
 			m._rlk_warnings_pop(v2)
 			mem = m.memory
-			t9 := int32(load32(mem, uint64(uint32(v0))+60844))
+			t9 := int32(load32(mem, uint64(uint32(v0))+61876))
 			v1 = t9
 			if v1 != 0 {
 				goto l3
@@ -7799,7 +7799,7 @@ l0:
 			}
 			m._rlk_nodes_flush(v3, v4)
 			mem = m.memory
-			m._rlk_ios_flush(v0 + i32(50504))
+			m._rlk_ios_flush(v0 + i32(51536))
 			mem = m.memory
 		}
 	l8:
@@ -7809,7 +7809,7 @@ l0:
 		mem = m.memory
 		v1 = t17
 		mem[uint64(uint32(v0))+112] = byte(i32(0))
-		t18 := int32(mem[uint32(v0+i32(70945))])
+		t18 := int32(mem[uint32(v0+i32(71977))])
 		if t18 != 0 {
 			return
 		}
@@ -7819,7 +7819,7 @@ l0:
 }
 func (m *Module) _redlock_client_node_count(v0 int32) int32 {
 	if v0 != 0 {
-		t0 := int32(load32(m.memory, uint64(uint32(v0))+66040))
+		t0 := int32(load32(m.memory, uint64(uint32(v0))+67072))
 		return t0
 	}
 	return i32(0)
@@ -7830,7 +7830,7 @@ func (m *Module) _turn(v0 int32) int32 {
 	v2 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint64(uint32(v0))+70880])
+		t0 := int32(mem[uint64(uint32(v0))+71912])
 		if t0 == 0 {
 			goto l0
 		}
@@ -7856,12 +7856,12 @@ l1:
 	v5 = i32(0)
 	v6 = i32(0)
 	{
-		t5 := int32(load32(mem, uint32(v0+i32(60844))))
+		t5 := int32(load32(mem, uint32(v0+i32(61876))))
 		v7 = t5
 		if v7 == 0 {
 			goto l2
 		}
-		v8 = v0 + i32(50504)
+		v8 = v0 + i32(51536)
 		v9 = i32(0)
 	l6:
 		{
@@ -7885,7 +7885,7 @@ l1:
 				if t8 != t9 {
 					goto l5
 				}
-				t10 := int32(load32(mem, uint64(uint32(v0))+60844))
+				t10 := int32(load32(mem, uint64(uint32(v0))+61876))
 				v7 = t10
 			}
 		l4:
@@ -7896,7 +7896,7 @@ l1:
 			m._rlk_warnings_pop(v8)
 			mem = m.memory
 			v9 = i32(1)
-			t13 := int32(load32(mem, uint64(uint32(v0))+60844))
+			t13 := int32(load32(mem, uint64(uint32(v0))+61876))
 			v7 = t13
 			if v7 != 0 {
 				goto l6
@@ -7907,7 +7907,7 @@ l1:
 	}
 l2:
 	{
-		t14 := int32(load32(mem, uint64(uint32(v0))+70936))
+		t14 := int32(load32(mem, uint64(uint32(v0))+71968))
 		if t14 == 0 {
 			goto l7
 		}
@@ -7954,13 +7954,13 @@ l7:
 			mem = m.memory
 		}
 	l12:
-		m._rlk_ios_flush(v0 + i32(50504))
+		m._rlk_ios_flush(v0 + i32(51536))
 		mem = m.memory
-		t22 := int32(mem[uint64(uint32(v0))+70944])
+		t22 := int32(mem[uint64(uint32(v0))+71976])
 		if t22 == 0 {
 			goto l11
 		}
-		t23 := int32(mem[uint32(v0+i32(70945))])
+		t23 := int32(mem[uint32(v0+i32(71977))])
 		if t23 != 0 {
 			goto l11
 		}
@@ -7971,12 +7971,12 @@ l11:
 }
 func (m *Module) _rlk_client_destroy(v0 int32) {
 	var v1, v2, v3, v4 int32
-	v1 = v0 + i32(50504)
+	v1 = v0 + i32(51536)
 	m._rlk_groups_close(v1)
 	m._rlk_cluster_fini(v0 + i32(280))
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t0 := int32(load32(mem, uint64(uint32(v0))+67032))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -7986,14 +7986,14 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 	l1:
 		{
 			v3 = v3 + i32(1)
-			t1 := int32(load32(mem, uint64(uint32(v0))+66004))
+			t1 := int32(load32(mem, uint64(uint32(v0))+67036))
 			if uint32(v3) >= uint32(t1) {
 				goto l0
 			}
 			m._rlk_url_wipe(v2 + v4)
 			mem = m.memory
 			v4 = v4 + i32(12312)
-			t2 := int32(load32(mem, uint64(uint32(v0))+66000))
+			t2 := int32(load32(mem, uint64(uint32(v0))+67032))
 			v2 = t2
 			if v2 != 0 {
 				goto l1
@@ -8001,18 +8001,18 @@ func (m *Module) _rlk_client_destroy(v0 int32) {
 		}
 	}
 l0:
-	m._rlk_wire_free(v0 + i32(50552))
+	m._rlk_wire_free(v0 + i32(51584))
 	mem = m.memory
-	_rlk_tls_close(v0 + i32(50616))
+	_rlk_tls_close(v0 + i32(51648))
 	mem = m.memory
 	m._rlk_mismatch_free(v1)
 	mem = m.memory
 	m._rlk_warnings_close(v1)
 	mem = m.memory
-	t3 := int32(load32(mem, uint32(v0+i32(50824))))
+	t3 := int32(load32(mem, uint32(v0+i32(51856))))
 	m._rlk_free(v0, t3)
 	mem = m.memory
-	t4 := int32(load32(mem, uint64(uint32(v0))+66000))
+	t4 := int32(load32(mem, uint64(uint32(v0))+67032))
 	m._rlk_free(v0, t4)
 	mem = m.memory
 	t5 := int32(load32(mem, uint64(uint32(v0))+268))
@@ -8024,7 +8024,7 @@ l0:
 	t7 := int32(load32(mem, uint64(uint32(v0))+276))
 	m._rlk_free(v0, t7)
 	mem = m.memory
-	t8 := int32(load32(mem, uint64(uint32(v0))+66044))
+	t8 := int32(load32(mem, uint64(uint32(v0))+67076))
 	m._rlk_free(v0, t8)
 	_rlk_process_forget(v0 + i32(4))
 	m._rlk_free(v0, v0)
@@ -8032,11 +8032,11 @@ l0:
 func (m *Module) _rlk_client_gone(v0 int32) {
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(70946))])
+		t0 := int32(mem[uint32(v0+i32(71978))])
 		if t0 == 0 {
 			return
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+66056))
+		t1 := int32(load32(mem, uint64(uint32(v0))+67088))
 		if t1 != 0 {
 			return
 		}
@@ -8051,36 +8051,36 @@ func (m *Module) _rlk_client_io_closed(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		v0 = v0 + i32(-50504)
-		t1 := int32(load32(mem, uint64(uint32(v0))+70948))
+		v0 = v0 + i32(-51536)
+		t1 := int32(load32(mem, uint32(v0+i32(71980))))
 		if t1 != 0 {
 			return
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+50520))
+		t2 := int32(load32(mem, uint64(uint32(v0))+51552))
 		if t2 != 0 {
 			return
 		}
-		t3 := int32(mem[uint32(v0+i32(70946))])
+		t3 := int32(mem[uint32(v0+i32(71978))])
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint64(uint32(v0))+70944])
+		t4 := int32(mem[uint64(uint32(v0))+71976])
 		if t4 == 0 {
 			return
 		}
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+70984))
+			t5 := int32(load32(mem, uint64(uint32(v0))+72016))
 			v1 = t5
 			if v1 == 0 {
 				goto l1
 			}
-			t6 := int32(load32(mem, uint64(uint32(v0))+70988))
+			t6 := int32(load32(mem, uint32(v0+i32(72020))))
 			m.t0[uint(v1)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t6)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v0))+70946] = byte(i32(1))
-		t7 := int32(load32(mem, uint64(uint32(v0))+66056))
+		mem[uint64(uint32(v0))+71978] = byte(i32(1))
+		t7 := int32(load32(mem, uint64(uint32(v0))+67088))
 		if t7 != 0 {
 			return
 		}
@@ -8092,7 +8092,7 @@ func (m *Module) _rlk_client_close_when_ready(v0 int32) {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(mem[uint32(v0+i32(70976))])
+		t0 := int32(mem[uint32(v0+i32(72008))])
 		if t0 == 0 {
 			goto l0
 		}
@@ -8136,10 +8136,10 @@ l1:
 	if v1|v2 != 0 {
 		return
 	}
-	mem[uint32(v0+i32(70945))] = byte(i32(1))
-	m._rlk_timer_stop(v0+i32(376), v0+i32(70952))
+	mem[uint32(v0+i32(71977))] = byte(i32(1))
+	m._rlk_timer_stop(v0+i32(376), v0+i32(71984))
 	m._rlk_cluster_stop(v0 + i32(280))
-	m._rlk_links_close(v0 + i32(50504))
+	m._rlk_links_close(v0 + i32(51536))
 	m._uv_close(v0+i32(16), i32(27))
 	m._uv_close(v0+i32(36), i32(27))
 	m._uv_close(v0+i32(56), i32(27))
@@ -8150,7 +8150,7 @@ func (m *Module) _on_handle_closed(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v1 = t0
-	v0 = v1 + i32(70948)
+	v0 = v1 + i32(71980)
 	t1 := int32(load32(mem, uint32(v0)))
 	t2 := v0
 	v0 = t1 + i32(-1)
@@ -8159,31 +8159,31 @@ func (m *Module) _on_handle_closed(v0 int32) {
 		if v0 != 0 {
 			return
 		}
-		t3 := int32(load32(mem, uint32(v1+i32(50520))))
+		t3 := int32(load32(mem, uint32(v1+i32(51552))))
 		if t3 != 0 {
 			return
 		}
-		t4 := int32(mem[uint32(v1+i32(70946))])
+		t4 := int32(mem[uint32(v1+i32(71978))])
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(mem[uint64(uint32(v1))+70944])
+		t5 := int32(mem[uint64(uint32(v1))+71976])
 		if t5 == 0 {
 			return
 		}
 		{
-			t6 := int32(load32(mem, uint32(v1+i32(70984))))
+			t6 := int32(load32(mem, uint32(v1+i32(72016))))
 			v0 = t6
 			if v0 == 0 {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v1+i32(70988))))
+			t7 := int32(load32(mem, uint32(v1+i32(72020))))
 			m.t0[uint(v0)].(func(int32, int32, int32, int32))(v1, i32(0), i32(0), t7)
 			mem = m.memory
 		}
 	l1:
-		mem[uint64(uint32(v1))+70946] = byte(i32(1))
-		t8 := int32(load32(mem, uint64(uint32(v1))+66056))
+		mem[uint64(uint32(v1))+71978] = byte(i32(1))
+		t8 := int32(load32(mem, uint64(uint32(v1))+67088))
 		if t8 != 0 {
 			return
 		}
@@ -8193,17 +8193,17 @@ func (m *Module) _on_handle_closed(v0 int32) {
 func (m *Module) _rlk_client_disown(v0 int32) {
 	var v1, v2, v3, v4 int32
 	{
-		t0 := int32(m.memory[uint32(v0+i32(70947))])
+		t0 := int32(m.memory[uint32(v0+i32(71979))])
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(m.memory[uint32(v0+i32(70945))])
+		t1 := int32(m.memory[uint32(v0+i32(71977))])
 		if t1 != 0 {
 			return
 		}
 		v1 = v0 + i32(280)
-		m.memory[uint64(uint32(v0))+70947] = byte(i32(1))
-		v2 = v0 + i32(50504)
+		m.memory[uint64(uint32(v0))+71979] = byte(i32(1))
+		v2 = v0 + i32(51536)
 		_rlk_links_forked(v2)
 		m.memory[uint32(v0+i32(713))] = byte(i32(1))
 		{
@@ -8255,8 +8255,8 @@ func (m *Module) _rlk_client_disown(v0 int32) {
 	l5:
 		_ = m._rlk_drain_check(v0)
 		_ = m._rlk_set_nodes_check(v0)
-		m.memory[uint64(uint32(v0))+70945] = byte(i32(1))
-		m._rlk_timer_stop(v3, v0+i32(70952))
+		m.memory[uint64(uint32(v0))+71977] = byte(i32(1))
+		m._rlk_timer_stop(v3, v0+i32(71984))
 		m._rlk_cluster_stop(v1)
 		m._rlk_links_close(v2)
 		m._uv_close(v0+i32(16), i32(27))
@@ -8272,7 +8272,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		mem := m.memory
 		{
 			{
-				t0 := int32(mem[uint32(v0+i32(70946))])
+				t0 := int32(mem[uint32(v0+i32(71978))])
 				if t0 != 0 {
 					m.___assert_fail(i32(68934), i32(46656), i32(191), i32(39375))
 					mem = m.memory
@@ -8300,37 +8300,37 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 					}
 				}
 			l3:
-				mem[uint64(uint32(v0))+70944] = byte(i32(1))
+				mem[uint64(uint32(v0))+71976] = byte(i32(1))
 				v1 = i32(-13)
-				t5 := int32(mem[uint32(v0+i32(70945))])
+				t5 := int32(mem[uint32(v0+i32(71977))])
 				if t5 == 0 {
 					goto l5
 				}
-				t6 := int32(load32(mem, uint32(v0+i32(70948))))
+				t6 := int32(load32(mem, uint32(v0+i32(71980))))
 				if t6 != 0 {
 					goto l5
 				}
-				t7 := int32(load32(mem, uint32(v0+i32(50520))))
+				t7 := int32(load32(mem, uint32(v0+i32(51552))))
 				if t7 != 0 {
 					goto l5
 				}
-				t8 := int32(mem[uint64(uint32(v0))+70946])
+				t8 := int32(mem[uint64(uint32(v0))+71978])
 				if t8 != 0 {
 					goto l5
 				}
 				{
-					t9 := int32(load32(mem, uint32(v0+i32(70984))))
+					t9 := int32(load32(mem, uint32(v0+i32(72016))))
 					v2 = t9
 					if v2 == 0 {
 						goto l6
 					}
-					t10 := int32(load32(mem, uint32(v0+i32(70988))))
+					t10 := int32(load32(mem, uint32(v0+i32(72020))))
 					m.t0[uint(v2)].(func(int32, int32, int32, int32))(v0, i32(0), i32(0), t10)
 					mem = m.memory
 				}
 			l6:
-				mem[uint64(uint32(v0))+70946] = byte(i32(1))
-				t11 := int32(load32(mem, uint64(uint32(v0))+66056))
+				mem[uint64(uint32(v0))+71978] = byte(i32(1))
+				t11 := int32(load32(mem, uint64(uint32(v0))+67088))
 				if t11 != 0 {
 					goto l5
 				}
@@ -8352,19 +8352,19 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 		l7:
 			m._rlk_client_wake(v0)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(70988)), uint32(v2))
-			store32(mem, uint32(v0+i32(70984)), uint32(v1))
-			mem[uint64(uint32(v0))+70944] = byte(i32(1))
+			store32(mem, uint32(v0+i32(72020)), uint32(v2))
+			store32(mem, uint32(v0+i32(72016)), uint32(v1))
+			mem[uint64(uint32(v0))+71976] = byte(i32(1))
 			v1 = v0 + i32(280)
 			m._rlk_cluster_close(v1)
 			mem = m.memory
 			m._rlk_surveys_close(v1)
 			mem = m.memory
-			store32(mem, uint32(v0+i32(70980)), uint32(i32(28)))
+			store32(mem, uint32(v0+i32(72012)), uint32(i32(28)))
 			t14 := m._rlk_clock_us()
 			mem = m.memory
 			t15 := v0 + i32(376)
-			t16 := v0 + i32(70952)
+			t16 := v0 + i32(71984)
 			v4 = t14
 			t17 := int64(load32(mem, uint32(v0+i32(296))))
 			v5 = v4 + t17*i64(1000)
@@ -8385,15 +8385,15 @@ func (m *Module) _on_grace(v0 int32, v1 int64) {
 	mem := m.memory
 	{
 		t0 := int64(load64(mem, uint64(uint32(v0))+16))
-		t1 := int64(load32(mem, uint32(v0+i32(-70656))))
-		t2 := v0 + i32(-70672)
+		t1 := int64(load32(mem, uint32(v0+i32(-71688))))
+		t2 := v0 + i32(-71704)
 		v2 = t1 * i64(1000)
 		t3 := m._rlk_nodes_flushed_us(t2, t0-v2)
 		v2 = t3 + v2
 		if uint64(v2) <= uint64(v1) {
 			return
 		}
-		m._rlk_timer_set(v0+i32(-70952)+i32(376), v0, v2)
+		m._rlk_timer_set(v0+i32(-71984)+i32(376), v0, v2)
 	}
 }
 func (m *Module) _rlk_credentials_files_open(v0, v1, v2 int32) int32 {
@@ -8433,7 +8433,7 @@ func (m *Module) _assign(v0, v1, v2, v3, v4 int32) int32 {
 		if v8 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t3 := int32(load32(mem, uint64(uint32(v0))+67032))
 		v9 = t3 + i32(6936)
 		v7 = i32(0)
 	l2:
@@ -8883,7 +8883,7 @@ l0:
 			v9 = i32(6936)
 		l38:
 			{
-				t82 := int32(load32(mem, uint64(uint32(v0))+66000))
+				t82 := int32(load32(mem, uint64(uint32(v0))+67032))
 				v6 = t82 + v9
 				t83 := int32(load32(mem, uint32(v6)))
 				v15 = t83
@@ -8912,7 +8912,7 @@ l0:
 				goto l39
 			}
 			v14 = v9 & i32(1)
-			t87 := int32(load32(mem, uint64(uint32(v0))+66000))
+			t87 := int32(load32(mem, uint64(uint32(v0))+67032))
 			v6 = t87
 			v8 = i32(0)
 			if v9 == i32(1) {
@@ -8977,10 +8977,10 @@ l0:
 			store32(mem, uint64(uint32(v6+v8*i32(12312)))+6936, uint32(v9))
 		}
 	l39:
-		t96 := int32(load32(mem, uint64(uint32(v0))+66044))
+		t96 := int32(load32(mem, uint64(uint32(v0))+67076))
 		m._rlk_free(v0, t96)
 		mem = m.memory
-		store32(mem, uint64(uint32(v0))+66044, uint32(v11))
+		store32(mem, uint64(uint32(v0))+67076, uint32(v11))
 		v6 = i32(0)
 		v9 = i32(0)
 		{
@@ -9008,7 +9008,7 @@ l0:
 			v9 = p99
 		}
 	l46:
-		mem[uint32(v0+i32(66048))] = byte(v9)
+		mem[uint32(v0+i32(67080))] = byte(v9)
 	}
 l4:
 	m.___stack_pointer = v5 + i32(704)
@@ -9020,7 +9020,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+i32(66048))])
+	t1 := int32(mem[uint32(v0+i32(67080))])
 	v6 = t1
 	{
 		{
@@ -9061,7 +9061,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						if v9 == 0 {
 							goto l4
 						}
-						t5 := int32(load32(mem, uint64(uint32(v0))+66000))
+						t5 := int32(load32(mem, uint64(uint32(v0))+67032))
 						v10 = t5
 						v11 = i32(0)
 					l9:
@@ -9116,7 +9116,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l4:
-					t16 := int32(load32(mem, uint64(uint32(v0))+66044))
+					t16 := int32(load32(mem, uint64(uint32(v0))+67076))
 					if t16 != 0 {
 						goto l0
 					}
@@ -9142,7 +9142,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l2:
 		{
-			t20 := int32(load32(mem, uint64(uint32(v0))+66044))
+			t20 := int32(load32(mem, uint64(uint32(v0))+67076))
 			if t20 == 0 {
 				goto l11
 			}
@@ -9200,9 +9200,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 				goto l15
 			}
 			v3 = v8 & i32(-4)
-			t27 := int32(load32(mem, uint64(uint32(v0))+66000))
+			t27 := int32(load32(mem, uint64(uint32(v0))+67032))
 			v7 = t27
-			t28 := int32(load32(mem, uint64(uint32(v0))+66044))
+			t28 := int32(load32(mem, uint64(uint32(v0))+67076))
 			v13 = t28
 			v11 = i32(0)
 			v8 = v2
@@ -9229,9 +9229,9 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			goto l10
 		}
 		v8 = v2 + v11<<2
-		t34 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t34 := int32(load32(mem, uint64(uint32(v0))+67032))
 		v7 = t34
-		t35 := int32(load32(mem, uint64(uint32(v0))+66044))
+		t35 := int32(load32(mem, uint64(uint32(v0))+67076))
 		v13 = t35
 	l17:
 		{
@@ -9251,7 +9251,7 @@ l10:
 func (m *Module) _rlk_drain_check(v0 int32) int32 {
 	var v1, v2, v3, v4, v5, v6 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+70936))
+	t0 := int32(load32(mem, uint64(uint32(v0))+71968))
 	v1 = t0
 	{
 		t1 := m._rlk_client_refusal(v0)
@@ -9268,7 +9268,7 @@ func (m *Module) _rlk_drain_check(v0 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v0))+70936, uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+71968, uint32(i32(0)))
 	v3 = i32(1)
 	if v1 == 0 {
 		goto l1
@@ -9334,7 +9334,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint64(uint32(v0))+70944])
+		t1 := int32(mem[uint64(uint32(v0))+71976])
 		if t1 != 0 {
 			goto l0
 		}
@@ -9376,9 +9376,9 @@ func (m *Module) _redlock_client_drain(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v4))+4, uint32(i32(29)))
 		v3 = i32(0)
 		store32(mem, uint32(v4), uint32(i32(0)))
-		t2 := int32(load32(mem, uint64(uint32(v0))+70936))
+		t2 := int32(load32(mem, uint64(uint32(v0))+71968))
 		store32(mem, uint32(v4), uint32(t2))
-		store32(mem, uint64(uint32(v0))+70936, uint32(v4))
+		store32(mem, uint64(uint32(v0))+71968, uint32(v4))
 		m._rlk_cluster_drain(v0 + i32(280))
 		m._rlk_client_wake(v0)
 	}
@@ -9540,7 +9540,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			p5 := i32(0)
 			if v5+i32(4224) == v7 {
-				p5 = v5 + i32(-66608)
+				p5 = v5 + i32(-67640)
 			}
 			v4 = p5
 			t6 := int32(load32(mem, uint32(v0)))
@@ -9558,13 +9558,13 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 				t8 := int32(load32(mem, uint64(uint32(v1))+80))
 				p9 := i32(0)
 				if v7+i32(4224) == t8 {
-					p9 = v7 + i32(-66608)
+					p9 = v7 + i32(-67640)
 				}
 				v7 = p9
 				if v7 == 0 {
 					goto l3
 				}
-				t10 := int32(load32(mem, uint32(v7+i32(70876))))
+				t10 := int32(load32(mem, uint32(v7+i32(71908))))
 				v6 = t10
 				goto l2
 			}
@@ -9602,10 +9602,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			t14 := int32(load32(mem, uint64(uint32(v1))+80))
 			p15 := i32(0)
 			if v8+i32(4224) == t14 {
-				p15 = v8 + i32(-66608)
+				p15 = v8 + i32(-67640)
 			}
 			v9 = p15
-			v10 = v9 + i32(67632)
+			v10 = v9 + i32(68664)
 			v5 = i32(24)
 			v7 = i32(1)
 		l10:
@@ -9712,7 +9712,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 							mem = m.memory
 							v5 = t29
 							if v5 != 0 {
-								t42 := int32(load32(mem, uint32(v4+i32(70872))))
+								t42 := int32(load32(mem, uint32(v4+i32(71904))))
 								store32(mem, uint64(uint32(v2))+20, uint32(t42))
 								t43 := int32(uint32(v5) / uint32(i32(1000)))
 								store32(mem, uint64(uint32(v2))+16, uint32(t43))
@@ -9971,13 +9971,13 @@ func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
 			t3 := int32(load32(mem, uint64(uint32(v5))+80))
 			p4 := i32(0)
 			if v8+i32(4224) == t3 {
-				p4 = v8 + i32(-66608)
+				p4 = v8 + i32(-67640)
 			}
 			v8 = p4
 			if v8 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v8+i32(70876))))
+			t5 := int32(load32(mem, uint32(v8+i32(71908))))
 			v7 = t5
 			goto l0
 		}
@@ -10335,7 +10335,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		t4 := int32(mem[uint64(uint32(v0))+70944])
+		t4 := int32(mem[uint64(uint32(v0))+71976])
 		if t4 != 0 {
 			goto l0
 		}
@@ -10350,7 +10350,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			goto l2
 		}
 	l1:
-		v7 = v0 + i32(1664)
+		v7 = v0 + i32(1672)
 		v4 = i64(-1)
 		v5 = i32(0)
 		v6 = i32(0)
@@ -10389,7 +10389,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		l3:
 			v5 = v9 | v5
 			v6 = v10 | v6
-			v7 = v7 + i32(1528)
+			v7 = v7 + i32(1560)
 			v3 = v3 + i32(1)
 			t13 := int32(load32(mem, uint64(uint32(v0))+344))
 			if uint32(v3) < uint32(t13) {
@@ -10425,13 +10425,13 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 			}
 		l6:
 			v3 = i32(0)
-			t19 := int32(load32(mem, uint32(v0+i32(70884))))
+			t19 := int32(load32(mem, uint32(v0+i32(71916))))
 			if t19 == i32(1) {
 				goto l0
 			}
-			store32(mem, uint64(uint32(v0))+70884, uint32(i32(1)))
-			store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
-			store64(mem, uint32(v0+i32(70888)), uint64(v2))
+			store32(mem, uint64(uint32(v0))+71916, uint32(i32(1)))
+			store64(mem, uint32(v0+i32(71928)), uint64(i64(0)))
+			store64(mem, uint32(v0+i32(71920)), uint64(v2))
 			{
 				t20 := int32(load32(mem, uint32(v0+i32(244))))
 				v7 = t20
@@ -10458,7 +10458,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		v3 = i32(0)
 		{
 			{
-				t24 := int32(load32(mem, uint32(v0+i32(70884))))
+				t24 := int32(load32(mem, uint32(v0+i32(71916))))
 				if t24 == i32(2) {
 					goto l8
 				}
@@ -10487,9 +10487,9 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						}
 					}
 				l9:
-					store32(mem, uint64(uint32(v0))+70884, uint32(i32(2)))
-					store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
-					store64(mem, uint32(v0+i32(70888)), uint64(v2))
+					store32(mem, uint64(uint32(v0))+71916, uint32(i32(2)))
+					store64(mem, uint32(v0+i32(71928)), uint64(i64(0)))
+					store64(mem, uint32(v0+i32(71920)), uint64(v2))
 					{
 						t28 := int32(load32(mem, uint32(v0+i32(244))))
 						v7 = t28
@@ -10515,18 +10515,18 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						p32 = 1
 					}
 					v3 = p32
-					t33 := int32(load32(mem, uint64(uint32(v0))+70884))
+					t33 := int32(load32(mem, uint64(uint32(v0))+71916))
 					if t33 == i32(2) {
 						goto l8
 					}
 				}
 			l10:
-				t34 := int64(load64(mem, uint32(v0+i32(70896))))
+				t34 := int64(load64(mem, uint32(v0+i32(71928))))
 				v12 = t34
 				goto l12
 			}
 		l8:
-			t35 := int64(load64(mem, uint32(v0+i32(70896))))
+			t35 := int64(load64(mem, uint32(v0+i32(71928))))
 			v12 = t35
 			if uint64(v12) > uint64(v2) {
 				goto l12
@@ -10569,7 +10569,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 						{
 							t41 := int64(load64(mem, uint64(uint32(v7))+184))
 							v14 = t41
-							t42 := int64(load64(mem, uint64(uint32(v0))+70888))
+							t42 := int64(load64(mem, uint64(uint32(v0))+71920))
 							t43 := v14
 							v15 = t42
 							p44 := v15
@@ -10625,7 +10625,7 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 				}
 			}
 		l14:
-			store64(mem, uint64(uint32(v0))+70896, uint64(v12))
+			store64(mem, uint64(uint32(v0))+71928, uint64(v12))
 		}
 	l12:
 		p52 := v4
@@ -10636,11 +10636,11 @@ func (m *Module) _rlk_health_check(v0 int32) int32 {
 		if v2 == i64(-1) {
 			goto l0
 		}
-		t53 := int32(mem[uint64(uint32(v0))+70944])
+		t53 := int32(mem[uint64(uint32(v0))+71976])
 		if t53 != 0 {
 			goto l0
 		}
-		m._rlk_timer_set(v0+i32(376), v0+i32(70904), v2)
+		m._rlk_timer_set(v0+i32(376), v0+i32(71936), v2)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(128)
@@ -10648,14 +10648,14 @@ l0:
 }
 func (m *Module) _rlk_health_init(v0 int32) {
 	mem := m.memory
-	store32(mem, uint32(v0+i32(70932)), uint32(i32(30)))
+	store32(mem, uint32(v0+i32(71964)), uint32(i32(30)))
 	t0 := int32(load32(mem, uint32(v0+i32(244))))
 	t1 := v0
 	var p2 int32
 	if t0 != i32(0) {
 		p2 = 1
 	}
-	mem[uint64(uint32(t1))+70880] = byte(p2)
+	mem[uint64(uint32(t1))+71912] = byte(p2)
 }
 func _on_timer(v0 int32, v1 int64) {
 }
@@ -10668,8 +10668,8 @@ func (m *Module) _rlk_health_wait_begin(v0 int32) {
 		}
 		t1 := int32(load32(mem, uint32(v0)))
 		v0 = t1
-		mem[uint64(uint32(v0))+70880] = byte(i32(1))
-		store64(mem, uint32(v0+i32(70896)), uint64(i64(0)))
+		mem[uint64(uint32(v0))+71912] = byte(i32(1))
+		store64(mem, uint32(v0+i32(71928)), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
@@ -10836,7 +10836,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60700))
 		mem = m.memory
 		v5 = t34
-		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(66064)))
+		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(67096)))
 		store32(mem, uint32(v1), uint32(i32(10)))
 		_ = m._sprintf(v5, i32(30614), v1)
 	}
@@ -10891,7 +10891,7 @@ func (m *Module) _rlk_client_refusal(v0 int32) int32 {
 		}
 	l1:
 		v1 = i32(-10)
-		t4 := int32(mem[uint64(uint32(v0))+70944])
+		t4 := int32(mem[uint64(uint32(v0))+71976])
 		if t4 != 0 {
 			goto l2
 		}
@@ -10984,7 +10984,7 @@ l0:
 		}
 	l3:
 		v2 = i32(-10)
-		t5 := int32(mem[uint64(uint32(v0))+70944])
+		t5 := int32(mem[uint64(uint32(v0))+71976])
 		if t5 != 0 {
 			goto l4
 		}
@@ -11031,7 +11031,7 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 != 0 {
 			return
 		}
-		t0 := int32(load32(mem, uint64(uint32(v0))+70936))
+		t0 := int32(load32(mem, uint64(uint32(v0))+71968))
 		if t0 != 0 {
 			return
 		}
@@ -11065,8 +11065,8 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 		if v1 < i32(1) {
 			return
 		}
-		v2 = v0 + v1*i32(1528) + i32(1608)
-		v1 = v0 + i32(1608)
+		v2 = v0 + v1*i32(1560) + i32(1616)
+		v1 = v0 + i32(1616)
 	l4:
 		{
 			t6 := int32(load32(mem, uint64(uint32(v1))+8))
@@ -11082,14 +11082,14 @@ func (m *Module) _rlk_client_keep_loop(v0, v1 int32) {
 			if t8 != 0 {
 				return
 			}
-			v1 = v1 + i32(1528)
+			v1 = v1 + i32(1560)
 			if uint32(v1) < uint32(v2) {
 				goto l4
 			}
 			return
 		}
 	l3:
-		v1 = v1 + i32(1528)
+		v1 = v1 + i32(1560)
 		if uint32(v1) < uint32(v2) {
 			goto l4
 		}
@@ -11109,7 +11109,7 @@ func (m *Module) _rlk_client_set_timer(v0, v1 int32) {
 				goto l0
 			}
 			{
-				t2 := int32(load32(m.memory, uint64(uint32(v0))+70936))
+				t2 := int32(load32(m.memory, uint64(uint32(v0))+71968))
 				if t2 == 0 {
 					goto l1
 				}
@@ -11180,7 +11180,7 @@ func (m *Module) _rlk_client_wake(v0 int32) {
 		if t0 != 0 {
 			return
 		}
-		t1 := int32(mem[uint32(v0+i32(70945))])
+		t1 := int32(mem[uint32(v0+i32(71977))])
 		if t1 != 0 {
 			return
 		}
@@ -12195,7 +12195,7 @@ l0:
 	}
 l1:
 	mem[uint32(v2+i32(9))] = byte(v3)
-	t5 := int32(load32(mem, uint64(uint32(v0))+66004))
+	t5 := int32(load32(mem, uint64(uint32(v0))+67036))
 	m._rlk_cluster_set_lists(v0+i32(280), t5, v2)
 	mem = m.memory
 	{
@@ -12203,21 +12203,21 @@ l1:
 		if t6 != 0 {
 			goto l2
 		}
-		store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
-		store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
+		store32(mem, uint64(uint32(v0))+67072, uint32(i32(0)))
+		store32(mem, uint32(v0+i32(71896)), uint32(i32(0)))
 		goto l3
 	}
 l2:
-	v1 = v0 + i32(1608)
-	v6 = v0 + i32(50504)
+	v1 = v0 + i32(1616)
+	v6 = v0 + i32(51536)
 	v3 = i32(0)
 	v4 = i32(0)
 l4:
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t7 := int32(load32(mem, uint64(uint32(v0))+67032))
 		m._rlk_link_init(t7+v3, v6, v1)
 		mem = m.memory
-		v1 = v1 + i32(1528)
+		v1 = v1 + i32(1560)
 		v3 = v3 + i32(12312)
 		v4 = v4 + i32(1)
 		t8 := int32(load32(mem, uint64(uint32(v0))+344))
@@ -12228,8 +12228,8 @@ l4:
 		}
 	}
 	v1 = i32(0)
-	store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+67072, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(71896)), uint32(i32(0)))
 	if v5 == 0 {
 		goto l3
 	}
@@ -12239,11 +12239,11 @@ l6:
 		if i32_shr_u(t10, v1)&i32(1) == 0 {
 			goto l5
 		}
-		t11 := int32(load32(mem, uint64(uint32(v0))+66040))
+		t11 := int32(load32(mem, uint64(uint32(v0))+67072))
 		t12 := v0
 		v3 = t11
-		store32(mem, uint64(uint32(t12))+66040, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(66008))] = byte(v1)
+		store32(mem, uint64(uint32(t12))+67072, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(67040))] = byte(v1)
 		t13 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t13
 	}
@@ -12267,11 +12267,11 @@ l8:
 		if t15&v3 != 0 {
 			goto l7
 		}
-		t16 := int32(load32(mem, uint64(uint32(v0))+66040))
+		t16 := int32(load32(mem, uint64(uint32(v0))+67072))
 		t17 := v0
 		v3 = t16
-		store32(mem, uint64(uint32(t17))+66040, uint32(v3+i32(1)))
-		mem[uint32(v0+v3+i32(66008))] = byte(v1)
+		store32(mem, uint64(uint32(t17))+67072, uint32(v3+i32(1)))
+		mem[uint32(v0+v3+i32(67040))] = byte(v1)
 		t18 := int32(load32(mem, uint64(uint32(v0))+344))
 		v5 = t18
 	}
@@ -12287,8 +12287,8 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	mem := m.memory
-	store32(mem, uint64(uint32(v0))+66040, uint32(i32(0)))
-	store32(mem, uint32(v0+i32(70864)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v0))+67072, uint32(i32(0)))
+	store32(mem, uint32(v0+i32(71896)), uint32(i32(0)))
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(344))))
 		v2 = t0
@@ -12301,11 +12301,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if i32_shr_u(t1, v1)&i32(1) == 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v0))+66040))
+			t2 := int32(load32(mem, uint64(uint32(v0))+67072))
 			t3 := v0
 			v2 = t2
-			store32(mem, uint64(uint32(t3))+66040, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(66008))] = byte(v1)
+			store32(mem, uint64(uint32(t3))+67072, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(67040))] = byte(v1)
 			t4 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t4
 		}
@@ -12329,11 +12329,11 @@ func (m *Module) _rlk_nodes_show(v0 int32) {
 			if t6&v3 != 0 {
 				goto l3
 			}
-			t7 := int32(load32(mem, uint64(uint32(v0))+66040))
+			t7 := int32(load32(mem, uint64(uint32(v0))+67072))
 			t8 := v0
 			v2 = t7
-			store32(mem, uint64(uint32(t8))+66040, uint32(v2+i32(1)))
-			mem[uint32(v0+v2+i32(66008))] = byte(v1)
+			store32(mem, uint64(uint32(t8))+67072, uint32(v2+i32(1)))
+			mem[uint32(v0+v2+i32(67040))] = byte(v1)
 			t9 := int32(load32(mem, uint64(uint32(v0))+344))
 			v2 = t9
 		}
@@ -12348,7 +12348,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+66040))
+		t0 := int32(load32(mem, uint64(uint32(v0))+67072))
 		v2 = t0
 		if v2 != 0 {
 			v3 = v2 & i32(3)
@@ -12366,10 +12366,10 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			{
 				t1 := v1
 				v6 = v0 + v2
-				t2 := int32(mem[uint32(v6+i32(66011))])
-				t3 := int32(mem[uint32(v6+i32(66010))])
-				t4 := int32(mem[uint32(v6+i32(66009))])
-				t5 := int32(mem[uint32(v6+i32(66008))])
+				t2 := int32(mem[uint32(v6+i32(67043))])
+				t3 := int32(mem[uint32(v6+i32(67042))])
+				t4 := int32(mem[uint32(v6+i32(67041))])
+				t5 := int32(mem[uint32(v6+i32(67040))])
 				v4 = i32_shl(i32_shr_u(t1, t2)&i32(1), v2+i32(3)) | (i32_shl(i32_shr_u(v1, t3)&i32(1), v2+i32(2)) | (i32_shl(i32_shr_u(v1, t4)&i32(1), v2+i32(1)) | (i32_shl(i32_shr_u(v1, t5)&i32(1), v2) | v4)))
 				v2 = v2 + i32(4)
 				if v2 != v5 {
@@ -12380,7 +12380,7 @@ func (m *Module) _rlk_nodes_shown(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v6 = v0 + i32(66008)
+			v6 = v0 + i32(67040)
 		l5:
 			{
 				t6 := int32(mem[uint32(v6+v2)])
@@ -12408,14 +12408,14 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			v5 = v0 + i32(364)
 			t1 := int32(load32(mem, uint32(v5)))
 			v6 = t1
-			t2 := int32(load32(mem, uint32(v0+i32(70864))))
+			t2 := int32(load32(mem, uint32(v0+i32(71896))))
 			if v6 != t2 {
 				goto l0
 			}
 			v7 = v6
 			t3 := int32(load32(mem, uint32(v0+i32(368))))
 			v8 = t3
-			t4 := int32(load32(mem, uint32(v0+i32(70868))))
+			t4 := int32(load32(mem, uint32(v0+i32(71900))))
 			if v8 == t4 {
 				goto l1
 			}
@@ -12427,7 +12427,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		v11 = i32(0)
 		v7 = i32(0)
 		{
-			t5 := int32(load32(mem, uint64(uint32(v0))+66040))
+			t5 := int32(load32(mem, uint64(uint32(v0))+67072))
 			v12 = t5
 			if v12 == 0 {
 				goto l2
@@ -12447,10 +12447,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			{
 				t6 := v6
 				v8 = v0 + v9
-				t7 := int32(mem[uint32(v8+i32(66011))])
-				t8 := int32(mem[uint32(v8+i32(66010))])
-				t9 := int32(mem[uint32(v8+i32(66009))])
-				t10 := int32(mem[uint32(v8+i32(66008))])
+				t7 := int32(mem[uint32(v8+i32(67043))])
+				t8 := int32(mem[uint32(v8+i32(67042))])
+				t9 := int32(mem[uint32(v8+i32(67041))])
+				t10 := int32(mem[uint32(v8+i32(67040))])
 				v7 = i32_shl(i32_shr_u(t6, t7)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v6, t8)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v6, t9)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v6, t10)&i32(1), v9) | v7)))
 				v9 = v9 + i32(4)
 				if v9 != v14 {
@@ -12461,7 +12461,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			if v13 == 0 {
 				goto l2
 			}
-			v8 = v0 + i32(66008)
+			v8 = v0 + i32(67040)
 		l6:
 			{
 				t11 := int32(mem[uint32(v8+v9)])
@@ -12474,9 +12474,9 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l2:
-		store32(mem, uint32(v0+i32(70844)), uint32(v7))
-		store64(mem, uint32(v0+i32(70836)), uint64(i64(0)))
-		store32(mem, uint32(v0+i32(70832)), uint32(v10))
+		store32(mem, uint32(v0+i32(71876)), uint32(v7))
+		store64(mem, uint32(v0+i32(71868)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(71864)), uint32(v10))
 		t12 := int32(load32(mem, uint32(v0+i32(368))))
 		v7 = t12
 		v9 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
@@ -12499,10 +12499,10 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		{
 			t13 := v7
 			v8 = v0 + v9
-			t14 := int32(mem[uint32(v8+i32(66011))])
-			t15 := int32(mem[uint32(v8+i32(66010))])
-			t16 := int32(mem[uint32(v8+i32(66009))])
-			t17 := int32(mem[uint32(v8+i32(66008))])
+			t14 := int32(mem[uint32(v8+i32(67043))])
+			t15 := int32(mem[uint32(v8+i32(67042))])
+			t16 := int32(mem[uint32(v8+i32(67041))])
+			t17 := int32(mem[uint32(v8+i32(67040))])
 			v11 = i32_shl(i32_shr_u(t13, t14)&i32(1), v9+i32(3)) | (i32_shl(i32_shr_u(v7, t15)&i32(1), v9+i32(2)) | (i32_shl(i32_shr_u(v7, t16)&i32(1), v9+i32(1)) | (i32_shl(i32_shr_u(v7, t17)&i32(1), v9) | v11)))
 			v9 = v9 + i32(4)
 			if v9 != v14 {
@@ -12513,7 +12513,7 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 		if v13 == 0 {
 			goto l7
 		}
-		v8 = v0 + i32(66008)
+		v8 = v0 + i32(67040)
 	l11:
 		{
 			t18 := int32(mem[uint32(v8+v9)])
@@ -12525,13 +12525,13 @@ func (m *Module) _rlk_nodes_lists(v0, v1, v2, v3 int32) int32 {
 			}
 		}
 	l7:
-		store32(mem, uint32(v0+i32(70860)), uint32(v11))
-		store64(mem, uint32(v0+i32(70852)), uint64(i64(0)))
+		store32(mem, uint32(v0+i32(71892)), uint32(v11))
+		store64(mem, uint32(v0+i32(71884)), uint64(i64(0)))
 		t19 := int64(load64(mem, uint64(uint32(v0))+364))
 		t20 := v0
 		v15 = t19
-		store64(mem, uint64(uint32(t20))+70864, uint64(v15))
-		store32(mem, uint32(v0+i32(70848)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
+		store64(mem, uint64(uint32(t20))+71896, uint64(v15))
+		store32(mem, uint32(v0+i32(71880)), uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)))
 		v8 = int32(int64(uint64(v15) >> 32))
 		v7 = int32(v15)
 	}
@@ -12586,8 +12586,8 @@ l1:
 		v5 = v4
 	}
 l13:
-	store32(mem, uint32(v0+i32(70836)), uint32(v11))
-	t25 := v0 + i32(70840)
+	store32(mem, uint32(v0+i32(71868)), uint32(v11))
+	t25 := v0 + i32(71872)
 	v6 = v7 & v1
 	v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12597,8 +12597,8 @@ l13:
 			goto l17
 		}
 		t26 := int32(mem[uint32(v5+i32(9))])
-		store32(mem, uint32(v0+i32(70852)), uint32(t26))
-		t27 := v0 + i32(70856)
+		store32(mem, uint32(v0+i32(71884)), uint32(t26))
+		t27 := v0 + i32(71888)
 		v6 = v9 & v1
 		v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 		v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
@@ -12632,7 +12632,7 @@ l17:
 	}
 l18:
 	store32(mem, uint32(v3), uint32(v6))
-	return v0 + i32(70832)
+	return v0 + i32(71864)
 }
 func (m *Module) _rlk_clock_us() int64 {
 	var v0 int32
@@ -12716,36 +12716,36 @@ func (m *Module) _token(v0, v1 int32) int32 {
 	store64(mem, uint32(v2), uint64(i64(0)))
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(v0))+66600))
+			t1 := int32(load32(mem, uint64(uint32(v0))+67632))
 			v3 = t1
 			if uint32(v3) > uint32(i32(7)) {
 				goto l0
 			}
 			v4 = i32(0)
 			v3 = i32(512)
-			t2 := m._uv_random(i32(0), i32(0), v0+i32(66088), i32(512), i32(0), i32(0))
+			t2 := m._uv_random(i32(0), i32(0), v0+i32(67120), i32(512), i32(0), i32(0))
 			mem = m.memory
 			if t2 != 0 {
 				goto l1
 			}
 		}
 	l0:
-		v4 = v0 + i32(66064)
+		v4 = v0 + i32(67096)
 		t3 := v0
 		v3 = v3 + i32(-8)
-		store32(mem, uint64(uint32(t3))+66600, uint32(v3))
+		store32(mem, uint64(uint32(t3))+67632, uint32(v3))
 		_ = m._clock_gettime(i32(78772), v2)
 		mem = m.memory
-		v3 = v0 + v3 + i32(66088)
+		v3 = v0 + v3 + i32(67120)
 		{
 			t5 := int64(load64(mem, uint32(v2)))
 			v5 = t5
-			t6 := int64(load64(mem, uint64(uint32(v0))+66080))
+			t6 := int64(load64(mem, uint64(uint32(v0))+67112))
 			if v5 == t6 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v0))+66080, uint64(v5))
-			m._rlk_asked_write(v0+i32(66074), v5)
+			store64(mem, uint64(uint32(v0))+67112, uint64(v5))
+			m._rlk_asked_write(v0+i32(67106), v5)
 			mem = m.memory
 		}
 	l2:
@@ -12817,31 +12817,31 @@ func (m *Module) _release(v0, v1 int32) {
 	m._rlk_free(v0, v1)
 }
 func (m *Module) _prepare_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_groups_prepare(t0 + v1*i32(12312))
 }
 func (m *Module) _connect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_link_connect(t0 + v1*i32(12312))
 }
 func (m *Module) _disconnect_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_link_disconnect(t0 + v1*i32(12312))
 }
 func (m *Module) _doubt_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_liveness_begin(t0 + v1*i32(12312))
 }
 func (m *Module) _recheck_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_recheck_begin(t0 + v1*i32(12312))
 }
 func (m *Module) _listen_to_node(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_subscriber_open(t0 + v1*i32(12312))
 }
 func (m *Module) _send_command(v0, v1, v2 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(v0))+66000))
+	t0 := int32(load32(m.memory, uint64(uint32(v0))+67032))
 	m._rlk_link_send(t0+v1*i32(12312), v2)
 }
 func (m *Module) _trace(v0, v1 int32) {
@@ -12960,7 +12960,7 @@ func (m *Module) _rlk_report(v0, v1 int32) {
 	}
 l1:
 	{
-		t5 := int32(load32(mem, uint64(uint32(v3))+66040))
+		t5 := int32(load32(mem, uint64(uint32(v3))+67072))
 		if t5 != 0 {
 			goto l2
 		}
@@ -12969,8 +12969,8 @@ l1:
 		goto l3
 	}
 l2:
-	v8 = i32(66008)
-	v9 = i32(67632)
+	v8 = i32(67040)
+	v9 = i32(68664)
 	v10 = i32(0)
 	v6 = i32(0)
 l8:
@@ -12987,17 +12987,17 @@ l8:
 		v15 = t9
 		t10 := int64(load64(mem, uint32(v7+i32(368))))
 		v4 = t10
-		t11 := int32(load32(mem, uint64(uint32(v3))+66000))
+		t11 := int32(load32(mem, uint64(uint32(v3))+67032))
 		v16 = t11
 		v17 = v3 + v10
-		v18 = v17 + i32(66632)
+		v18 = v17 + i32(67664)
 		store32(mem, uint32(v18), uint32(i32(69618)))
-		v19 = v17 + i32(66624)
+		v19 = v17 + i32(67656)
 		store64(mem, uint32(v19), uint64(v4))
-		store32(mem, uint32(v17+i32(66616)), uint32(v15))
-		v15 = v17 + i32(66612)
+		store32(mem, uint32(v17+i32(67648)), uint32(v15))
+		v15 = v17 + i32(67644)
 		store32(mem, uint32(v15), uint32(v13))
-		store32(mem, uint32(v17+i32(66608)), uint32(v16+v11*i32(12312)+i32(1404)))
+		store32(mem, uint32(v17+i32(67640)), uint32(v16+v11*i32(12312)+i32(1404)))
 		v17 = v3 + v9
 		store32(mem, uint32(v17), uint32(i32(0)))
 		{
@@ -13043,7 +13043,7 @@ l8:
 			if v17 != i32(5) {
 				goto l7
 			}
-			m._rlk_short_ttl_explain(v0, v8+i32(-66008))
+			m._rlk_short_ttl_explain(v0, v8+i32(-67040))
 			mem = m.memory
 			t23 := int32(mem[uint32(v12)])
 			v17 = t23
@@ -13056,9 +13056,9 @@ l8:
 			p24 = 1
 		}
 		v6 = i32_shl(p24, v11) | v6
-		v17 = v8 + i32(-66007)
+		v17 = v8 + i32(-67039)
 		v8 = v8 + i32(1)
-		t25 := int32(load32(mem, uint64(uint32(v3))+66040))
+		t25 := int32(load32(mem, uint64(uint32(v3))+67072))
 		t26 := v17
 		v7 = t25
 		if uint32(t26) < uint32(v7) {
@@ -13102,7 +13102,7 @@ l9:
 	v22 = t37
 	v17 = i32(0)
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(66608)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v3+i32(67640)))
 	store32(mem, uint64(uint32(v1))+12, uint32(v4))
 	store32(mem, uint64(uint32(v1))+16, uint32(v8))
 	t38 := int64(uint64(v21) / uint64(i64(1000)))
@@ -13116,9 +13116,9 @@ l9:
 	store64(mem, uint64(uint32(v1))+68, uint64(v22))
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(67632)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v3+i32(68664)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(56204)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v3+i32(57236)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v7))
 	t41 := v1
@@ -13128,8 +13128,8 @@ l9:
 	}
 	store32(mem, uint64(uint32(t41))+76, uint32(p40))
 	{
-		t42 := int32(load32(mem, uint32(v3+i32(65992))))
-		t43 := int32(load32(mem, uint32(v3+i32(65988))))
+		t42 := int32(load32(mem, uint32(v3+i32(67024))))
+		t43 := int32(load32(mem, uint32(v3+i32(67020))))
 		v8 = t43
 		if t42|v8 == 0 {
 			goto l10
@@ -13137,7 +13137,7 @@ l9:
 		t44 := m._rlk_nodes_shown(v3, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t44))
-		t45 := int32(load32(mem, uint64(uint32(v3))+65992))
+		t45 := int32(load32(mem, uint64(uint32(v3))+67024))
 		t46 := m._rlk_nodes_shown(v3, t45)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t46))
@@ -13145,7 +13145,7 @@ l9:
 l10:
 	v8 = v1 + i32(4)
 	t47 := int32(load32(mem, uint32(v0+i32(164))))
-	store32(mem, uint32(v3+i32(70872)), uint32(t47))
+	store32(mem, uint32(v3+i32(71904)), uint32(t47))
 	{
 		t48 := int32(load32(mem, uint32(v0+i32(336))))
 		v7 = t48
@@ -13173,7 +13173,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 	var v5 int32
 	var v6, v7, v8 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v1))+66000))
+	t0 := int32(load32(mem, uint64(uint32(v1))+67032))
 	v5 = t0
 	switch v3 + i32(-4) {
 	case 0:
@@ -13355,7 +13355,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t40 := v0
 		t41 := v1
 		t42 := v2
-		v3 = v1 + v2*i32(1528) + i32(1608)
+		v3 = v1 + v2*i32(1560) + i32(1616)
 		t43 := m._rlk_clock_us()
 		mem = m.memory
 		t44 := v3
@@ -13383,14 +13383,14 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0+i32(368))))
 	v2 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+66040))
+	t1 := int32(load32(mem, uint64(uint32(v0))+67072))
 	v3 = t1
 	store64(mem, uint64(uint32(v1))+104, uint64(i64(-1)))
 	v4 = i32(0)
 	store32(mem, uint64(uint32(v1))+96, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(67632)))
+	store32(mem, uint64(uint32(v1))+92, uint32(v0+i32(68664)))
 	store32(mem, uint64(uint32(v1))+88, uint32(i32(0)))
-	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(56204)))
+	store32(mem, uint64(uint32(v1))+84, uint32(v0+i32(57236)))
 	store32(mem, uint64(uint32(v1))+80, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+72, uint32(i32(0)))
 	store64(mem, uint64(uint32(v1))+64, uint64(i64(0)))
@@ -13400,7 +13400,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	store64(mem, uint32(v1+i32(32)), uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+24, uint64(i64(0)))
 	store64(mem, uint64(uint32(v1))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(66608)))
+	store32(mem, uint64(uint32(v1))+8, uint32(v0+i32(67640)))
 	store32(mem, uint64(uint32(v1))+4, uint32(i32(0)))
 	store32(mem, uint32(v1), uint32(v3))
 	t3 := v1
@@ -13410,8 +13410,8 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 	store32(mem, uint64(uint32(t3))+76, uint32(p2))
 	{
-		t4 := int32(load32(mem, uint32(v0+i32(65992))))
-		t5 := int32(load32(mem, uint32(v0+i32(65988))))
+		t4 := int32(load32(mem, uint32(v0+i32(67024))))
+		t5 := int32(load32(mem, uint32(v0+i32(67020))))
 		v2 = t5
 		if t4|v2 == 0 {
 			goto l0
@@ -13419,7 +13419,7 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 		t6 := m._rlk_nodes_shown(v0, v2)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+64, uint32(t6))
-		t7 := int32(load32(mem, uint64(uint32(v0))+65992))
+		t7 := int32(load32(mem, uint64(uint32(v0))+67024))
 		t8 := m._rlk_nodes_shown(v0, t7)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+96, uint32(t8))
@@ -13428,25 +13428,25 @@ func (m *Module) _rlk_report_nodes(v0, v1 int32) {
 	}
 l0:
 	v5 = v1 + i32(4)
-	store32(mem, uint32(v0+i32(70872)), uint32(i32(0)))
+	store32(mem, uint32(v0+i32(71904)), uint32(i32(0)))
 	if v3 == 0 {
 		goto l1
 	}
-	v3 = i32(66008)
+	v3 = i32(67040)
 	v6 = i32(0)
 	v4 = i32(0)
 l2:
 	{
 		t10 := int32(mem[uint32(v0+v3)])
 		v2 = t10
-		t11 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t11 := int32(load32(mem, uint64(uint32(v0))+67032))
 		v7 = t11
 		v8 = v0 + v6
-		store32(mem, uint32(v8+i32(66632)), uint32(i32(0)))
-		store64(mem, uint32(v8+i32(66624)), uint64(i64(-1)))
-		v9 = v8 + i32(66612)
+		store32(mem, uint32(v8+i32(67664)), uint32(i32(0)))
+		store64(mem, uint32(v8+i32(67656)), uint64(i64(-1)))
+		v9 = v8 + i32(67644)
 		store64(mem, uint32(v9), uint64(i64(0)))
-		v8 = v8 + i32(66608)
+		v8 = v8 + i32(67640)
 		store32(mem, uint32(v8), uint32(v7+v2*i32(12312)+i32(1404)))
 		t12 := m._rlk_clock_us()
 		mem = m.memory
@@ -13459,7 +13459,7 @@ l2:
 		}
 		v4 = i32_shl(p14, v2) | v4
 		v6 = v6 + i32(32)
-		v2 = v3 + i32(-66007)
+		v2 = v3 + i32(-67039)
 		v3 = v3 + i32(1)
 		t15 := int32(load32(mem, uint32(v1)))
 		if uint32(v2) < uint32(t15) {
@@ -13491,32 +13491,32 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		}
 		v6 = i32(6)
 		{
-			v7 = v0 + v1*i32(1528)
-			t3 := int32(load32(mem, uint32(v7+i32(1616))))
+			v7 = v0 + v1*i32(1560)
+			t3 := int32(load32(mem, uint32(v7+i32(1624))))
 			if t3 != i32(2) {
 				goto l1
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(1622))])
+			t4 := int32(mem[uint32(v7+i32(1630))])
 			if t4 != 0 {
 				goto l1
 			}
-			v8 = v0 + v1*i32(1528)
-			t5 := int32(mem[uint32(v8+i32(2844))])
+			v8 = v0 + v1*i32(1560)
+			t5 := int32(mem[uint32(v8+i32(2852))])
 			if t5 != 0 {
 				goto l1
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(1621))])
+			t6 := int32(mem[uint32(v8+i32(1629))])
 			if t6 != 0 {
 				goto l1
 			}
 			v6 = i32(0)
-			t7 := int64(load64(mem, uint32(v0+v1*i32(1528)+i32(1664))))
+			t7 := int64(load64(mem, uint32(v0+v1*i32(1560)+i32(1672))))
 			if uint64(t7) <= uint64(v4) {
 				goto l1
 			}
-			t8 := m._rlk_early_from_us(v7+i32(1608), v4)
+			t8 := m._rlk_early_from_us(v7+i32(1616), v4)
 			mem = m.memory
 			p9 := i32(0)
 			if uint64(t8) > uint64(v4) {
@@ -13530,7 +13530,7 @@ func (m *Module) _bring_up_to_date(v0, v1, v2 int32, v3, v4 int64) {
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v5))+12))
 		store32(mem, uint64(uint32(v2))+24, uint32(t10))
-		v6 = v0 + i32(66608)
+		v6 = v0 + i32(67640)
 		t11 := int32(load32(mem, uint64(uint32(v5))+8))
 		store32(mem, uint32(v6+(v2-v6)>>3+i32(1024)), uint32(t11))
 		t12 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -13541,7 +13541,7 @@ l0:
 	default:
 		goto l3
 	case 5:
-		t13 := m._rlk_early_from_us(v0+v1*i32(1528)+i32(1608), v4)
+		t13 := m._rlk_early_from_us(v0+v1*i32(1560)+i32(1616), v4)
 		mem = m.memory
 		t14 := v2
 		v3 = t13
@@ -13578,7 +13578,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	t1 := int32(mem[uint32(v0+v1+i32(66008))])
+	t1 := int32(mem[uint32(v0+v1+i32(67040))])
 	v4 = t1
 	t2 := m._rlk_clock_us()
 	mem = m.memory
@@ -13586,33 +13586,33 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 	v6 = i32(6)
 	{
 		{
-			v7 = v0 + v4*i32(1528)
-			t3 := int32(load32(mem, uint32(v7+i32(1616))))
+			v7 = v0 + v4*i32(1560)
+			t3 := int32(load32(mem, uint32(v7+i32(1624))))
 			if t3 != i32(2) {
 				goto l0
 			}
 			v6 = i32(4)
-			t4 := int32(mem[uint32(v7+i32(1622))])
+			t4 := int32(mem[uint32(v7+i32(1630))])
 			if t4 != 0 {
 				goto l0
 			}
-			v8 = v0 + v4*i32(1528)
-			t5 := int32(mem[uint32(v8+i32(2844))])
+			v8 = v0 + v4*i32(1560)
+			t5 := int32(mem[uint32(v8+i32(2852))])
 			if t5 != 0 {
 				goto l0
 			}
 			v6 = i32(5)
-			t6 := int32(mem[uint32(v8+i32(1621))])
+			t6 := int32(mem[uint32(v8+i32(1629))])
 			if t6 != 0 {
 				goto l0
 			}
 			{
-				t7 := int64(load64(mem, uint32(v0+v4*i32(1528)+i32(1664))))
+				t7 := int64(load64(mem, uint32(v0+v4*i32(1560)+i32(1672))))
 				if uint64(t7) <= uint64(v5) {
 					goto l1
 				}
 				v6 = i32(7)
-				t8 := m._rlk_early_from_us(v7+i32(1608), v5)
+				t8 := m._rlk_early_from_us(v7+i32(1616), v5)
 				mem = m.memory
 				if uint64(t8) > uint64(v5) {
 					goto l0
@@ -13622,12 +13622,12 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			v7 = i32(9)
 			v8 = i32(25891)
 			v9 = i32(0)
-			t9 := int32(load32(mem, uint32(v0+i32(70876))))
+			t9 := int32(load32(mem, uint32(v0+i32(71908))))
 			if t9 != i32(3) {
 				goto l2
 			}
 			v6 = i32(4)
-			t10 := int32(mem[uint32(v0+v4*i32(1528)+i32(2260))])
+			t10 := int32(mem[uint32(v0+v4*i32(1560)+i32(2268))])
 			if t10 == 0 {
 				goto l2
 			}
@@ -13645,13 +13645,13 @@ l2:
 	v6 = v2 + i32(24)
 	t13 := v6
 	v0 = v0 + v1<<5
-	t14 := int64(load64(mem, uint32(v0+i32(66632))))
+	t14 := int64(load64(mem, uint32(v0+i32(67664))))
 	store64(mem, uint32(t13), uint64(t14))
-	t15 := int64(load64(mem, uint32(v0+i32(66608))))
+	t15 := int64(load64(mem, uint32(v0+i32(67640))))
 	store64(mem, uint32(v2), uint64(t15))
-	t16 := int64(load64(mem, uint32(v0+i32(66624))))
+	t16 := int64(load64(mem, uint32(v0+i32(67656))))
 	store64(mem, uint32(v2+i32(16)), uint64(t16))
-	t17 := int64(load64(mem, uint32(v0+i32(66616))))
+	t17 := int64(load64(mem, uint32(v0+i32(67648))))
 	store64(mem, uint32(v2+i32(8)), uint64(t17))
 	store32(mem, uint32(v6), uint32(v8))
 	store32(mem, uint64(uint32(v2))+4, uint32(v9))
@@ -13675,7 +13675,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 	v7 = t3
 	{
 		{
-			t4 := int32(load32(mem, uint64(uint32(v1))+66000))
+			t4 := int32(load32(mem, uint64(uint32(v1))+67032))
 			v8 = t4 + v2*i32(12312)
 			t5 := int32(load32(mem, uint32(v8+i32(1676))))
 			if t5 == 0 {
@@ -13683,7 +13683,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			}
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+32, uint64(t6+i64(1)))
-			v1 = v1 + v2*i32(96) + i32(67760)
+			v1 = v1 + v2*i32(96) + i32(68792)
 			_ = m._snprintf(v1, i32(96), i32(32134), v5+i32(32))
 			mem = m.memory
 			v8 = i32(62)
@@ -13694,10 +13694,10 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		t9 := t8 * i64(1000000)
 		v6 = v6*i64(1000) + v7 + i64(2000)
 		t10 := v6
-		v9 = v1 + v2*i32(1528)
-		t11 := int64(load64(mem, uint32(v9+i32(1664))))
+		v9 = v1 + v2*i32(1560)
+		t11 := int64(load64(mem, uint32(v9+i32(1672))))
 		v7 = t11
-		t12 := int64(load64(mem, uint32(v9+i32(1640))))
+		t12 := int64(load64(mem, uint32(v9+i32(1648))))
 		v10 = v7 - t12
 		p13 := v10
 		if uint64(v10) > uint64(v7) {
@@ -13753,7 +13753,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			p19 = i32(69618)
 		}
 		store32(mem, uint32(t20), uint32(p19))
-		v1 = v1 + v2*i32(96) + i32(67760)
+		v1 = v1 + v2*i32(96) + i32(68792)
 		_ = m._snprintf(v1, i32(96), i32(31178), v5)
 		mem = m.memory
 	}
@@ -13775,9 +13775,9 @@ func (m *Module) _rlk_report_survey(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		v4 = v0 + i32(67632)
-		v5 = v0 + i32(66612)
-		v6 = v0 + i32(66008)
+		v4 = v0 + i32(68664)
+		v5 = v0 + i32(67644)
+		v6 = v0 + i32(67040)
 		v7 = i32(0)
 	l9:
 		{
@@ -13904,23 +13904,23 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 	store64(mem, uint64(uint32(v2))+104, uint64(i64(-1)))
 	store64(mem, uint64(uint32(v2))+96, uint64(i64(0)))
 	store64(mem, uint64(uint32(v2))+84, uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(66608)))
+	store32(mem, uint64(uint32(v2))+8, uint32(v0+i32(67640)))
 	store64(mem, uint32(v2+i32(20)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(28)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(36)), uint64(i64(0)))
 	store64(mem, uint32(v2+i32(44)), uint64(i64(0)))
 	store32(mem, uint32(v2+i32(52)), uint32(i32(0)))
 	store64(mem, uint32(v2+i32(72)), uint64(i64(0)))
-	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(67632)))
-	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(70832)))
-	store32(mem, uint32(v0+i32(70872)), uint32(i32(0)))
+	store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(68664)))
+	store32(mem, uint64(uint32(v2))+80, uint32(v0+i32(71864)))
+	store32(mem, uint32(v0+i32(71904)), uint32(i32(0)))
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(344))))
 		v4 = t1
 		if v4 == 0 {
 			goto l0
 		}
-		v5 = v0 + i32(1664)
+		v5 = v0 + i32(1672)
 		v6 = i32(1404)
 		v7 = i32(0)
 	l5:
@@ -13938,14 +13938,14 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 			mem = m.memory
 			v10 = t5
 			v4 = v0 + v8<<5
-			v11 = v4 + i32(66632)
+			v11 = v4 + i32(67664)
 			store32(mem, uint32(v11), uint32(i32(0)))
-			v12 = v4 + i32(66624)
+			v12 = v4 + i32(67656)
 			store64(mem, uint32(v12), uint64(i64(-1)))
-			v13 = v4 + i32(66612)
+			v13 = v4 + i32(67644)
 			store64(mem, uint32(v13), uint64(i64(0)))
-			v4 = v4 + i32(66608)
-			t6 := int32(load32(mem, uint64(uint32(v0))+66000))
+			v4 = v4 + i32(67640)
+			t6 := int32(load32(mem, uint64(uint32(v0))+67032))
 			store32(mem, uint32(v4), uint32(t6+v6))
 			t7 := m._rlk_clock_us()
 			mem = m.memory
@@ -13986,7 +13986,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 				t12 := int32(load32(mem, uint64(uint32(v3))+12))
 				store32(mem, uint32(v11), uint32(t12))
 				t13 := int32(load32(mem, uint64(uint32(v3))+8))
-				store32(mem, uint32(v0+v8<<2+i32(67632)), uint32(t13))
+				store32(mem, uint32(v0+v8<<2+i32(68664)), uint32(t13))
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+344))
@@ -13994,7 +13994,7 @@ func (m *Module) _rlk_report_set(v0, v1, v2 int32) {
 		}
 	l1:
 		v6 = v6 + i32(12312)
-		v5 = v5 + i32(1528)
+		v5 = v5 + i32(1560)
 		v7 = v7 + i32(1)
 		if uint32(v7) < uint32(v4) {
 			goto l5
@@ -14270,8 +14270,8 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 		if t9 == 0 {
 			goto l0
 		}
-		v7 = i32(66624)
-		v4 = i32(66008)
+		v7 = i32(67656)
+		v4 = i32(67040)
 		var p10 int32
 		if v1 != i32(-5) {
 			p10 = 1
@@ -14284,14 +14284,14 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 					goto l1
 				}
 				t11 := int32(load32(mem, uint64(uint32(v2))+8))
-				t12 := int32(load32(mem, uint32(t11+v7+i32(-66620))))
+				t12 := int32(load32(mem, uint32(t11+v7+i32(-67652))))
 				if t12 != i32(2) {
 					goto l1
 				}
 				t13 := int32(load32(mem, uint32(v0)))
 				v1 = t13
 				t14 := int32(mem[uint32(v1+v4)])
-				t15 := m._rlk_node_may_vote(v1+t14*i32(1528)+i32(1608), v6)
+				t15 := m._rlk_node_may_vote(v1+t14*i32(1560)+i32(1616), v6)
 				mem = m.memory
 				if t15 != 0 {
 					goto l1
@@ -14317,16 +14317,16 @@ func (m *Module) _report_wait(v0, v1, v2 int32) {
 			mem = m.memory
 			{
 				t23 := int32(load32(mem, uint64(uint32(v2))+8))
-				t24 := int32(load32(mem, uint32(t23+v7+i32(-66620))))
+				t24 := int32(load32(mem, uint32(t23+v7+i32(-67652))))
 				if t24 != i32(5) {
 					goto l2
 				}
-				m._rlk_short_ttl_explain(v0, v4+i32(-66008))
+				m._rlk_short_ttl_explain(v0, v4+i32(-67040))
 				mem = m.memory
 			}
 		l2:
 			v7 = v7 + i32(32)
-			v1 = v4 + i32(-66007)
+			v1 = v4 + i32(-67039)
 			v4 = v4 + i32(1)
 			t25 := int32(load32(mem, uint32(v2)))
 			if uint32(v1) < uint32(t25) {
@@ -14688,7 +14688,7 @@ l2:
 			p7 = 1
 		}
 		v3 = i32_shl(p7, v5) | v3
-		v4 = v4 + i32(1528)
+		v4 = v4 + i32(1560)
 		v5 = v5 + i32(1)
 		t8 := int32(load32(mem, uint64(uint32(v0))+64))
 		if uint32(v5) < uint32(t8) {
@@ -14770,7 +14770,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(50504), i32(7), i64(0), i32(69618), i32(29439), i32(0))
+		m._rlk_warn(v0+i32(51536), i32(7), i64(0), i32(69618), i32(29439), i32(0))
 	}
 l0:
 	return v2
@@ -14909,7 +14909,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v2 = i32(8)
 				l7:
 					{
-						t11 := int32(load32(mem, uint64(uint32(v0))+66000))
+						t11 := int32(load32(mem, uint64(uint32(v0))+67032))
 						t12 := m._rlk_url_same(t11+v2, v12)
 						mem = m.memory
 						t13 := int32(load32(mem, uint32(v4)))
@@ -14996,7 +14996,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l2
 			}
 			{
-				v3 = v0 + i32(50504)
+				v3 = v0 + i32(51536)
 				t27 := int32(load32(mem, uint64(uint32(v10))+4))
 				t28 := m._rlk_groups_open(v3, v10+i32(16), t27)
 				mem = m.memory
@@ -15021,7 +15021,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = i32(0)
 			l18:
 				{
-					t31 := int32(load32(mem, uint64(uint32(v0))+66000))
+					t31 := int32(load32(mem, uint64(uint32(v0))+67032))
 					t32 := int32(load32(mem, uint32(v1)))
 					v12 = t32
 					v5 = t31 + v12*i32(12312)
@@ -15030,7 +15030,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 						if i32_shr_u(t33, v2)&i32(1) == 0 {
 							goto l16
 						}
-						m._rlk_link_move(v5, v3, v0+v12*i32(1528)+i32(1608), v4)
+						m._rlk_link_move(v5, v3, v0+v12*i32(1560)+i32(1616), v4)
 						mem = m.memory
 						goto l17
 					}
@@ -15076,7 +15076,7 @@ func (m *Module) _on_over(v0, v1, v2 int32) {
 		goto l0
 	}
 	m._rlk_nodes_show(v0)
-	m._rlk_mismatch_changed(v0 + i32(50504))
+	m._rlk_mismatch_changed(v0 + i32(51536))
 l0:
 	mem := m.memory
 	{
@@ -15182,10 +15182,10 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0)))
 	v3 = t1
-	t2 := int32(mem[uint32(v3+v1+i32(66008))])
+	t2 := int32(mem[uint32(v3+v1+i32(67040))])
 	t3 := v3
 	v4 = t2
-	t4 := int32(load32(mem, uint32(t3+v4*i32(1528)+i32(1904))))
+	t4 := int32(load32(mem, uint32(t3+v4*i32(1560)+i32(1912))))
 	v5 = t4
 	v6 = int64(uint32(v5))
 	{
@@ -15226,7 +15226,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			store32(mem, uint32(v2), uint32(i32(46886)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
-			v0 = v3 + v4*i32(96) + i32(67760)
+			v0 = v3 + v4*i32(96) + i32(68792)
 			_ = m._snprintf(v0, i32(96), i32(28564), v2)
 			mem = m.memory
 			goto l3
@@ -15248,12 +15248,12 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
 		store32(mem, uint64(uint32(v2))+16, uint32(i32(30653)))
-		v0 = v3 + v4*i32(96) + i32(67760)
+		v0 = v3 + v4*i32(96) + i32(68792)
 		_ = m._snprintf(v0, i32(96), i32(28564), v2+i32(16))
 		mem = m.memory
 	}
 l3:
-	v3 = v3 + i32(66608)
+	v3 = v3 + i32(67640)
 	store32(mem, uint64(uint32(v3+v1<<5))+24, uint32(v0))
 	store32(mem, uint32(v3+v1<<2+i32(1024)), uint32(i32(56)))
 l2:
@@ -15265,7 +15265,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 	var v7 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0+i32(70872))))
+		t0 := int32(load32(mem, uint32(v0+i32(71904))))
 		v2 = t0
 		if v2 != 0 {
 			t1 := int32(load32(mem, uint32(v1)))
@@ -15288,7 +15288,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 					p6 = i64(0)
 				}
 				v4 = p6
-				v7 = v0 + i32(66008)
+				v7 = v0 + i32(67040)
 				t7 := int32(load32(mem, uint64(uint32(v1))+8))
 				v1 = t7 + i32(8)
 			l4:
@@ -15300,7 +15300,7 @@ func (m *Module) _rlk_short_ttl_slow_answer_us(v0, v1 int32) int32 {
 							goto l2
 						}
 						t9 := int32(mem[uint32(v7)])
-						v2 = v0 + t9*i32(1528) + i32(1904)
+						v2 = v0 + t9*i32(1560) + i32(1912)
 					}
 				l2:
 					t10 := int32(load32(mem, uint32(v2)))
@@ -15431,17 +15431,17 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			v7 = i32(0)
 			goto l6
 		l5:
-			v4 = v0 + i32(6288)
+			v4 = v0 + i32(6392)
 			v9 = v7 & i32(-4)
 			v7 = i32(0)
 		l7:
 			{
-				t32 := int64(load32(mem, uint32(v4+i32(-4584))))
-				t33 := int64(load32(mem, uint32(v4+i32(-3056))))
-				t34 := int64(load32(mem, uint32(v4+i32(-1528))))
+				t32 := int64(load32(mem, uint32(v4+i32(-4680))))
+				t33 := int64(load32(mem, uint32(v4+i32(-3120))))
+				t34 := int64(load32(mem, uint32(v4+i32(-1560))))
 				t35 := int64(load32(mem, uint32(v4)))
 				v5 = v5 + t32 + t33 + t34 + t35
-				v4 = v4 + i32(6112)
+				v4 = v4 + i32(6240)
 				t36 := v9
 				v7 = v7 + i32(4)
 				if t36 != v7 {
@@ -15452,12 +15452,12 @@ func (m *Module) _redlock_client_stats_sized(v0, v1, v2 int32) int32 {
 			if v8 == 0 {
 				goto l4
 			}
-			v4 = v7*i32(1528) + v0 + i32(1704)
+			v4 = v7*i32(1560) + v0 + i32(1712)
 		l8:
 			{
 				t37 := int64(load32(mem, uint32(v4)))
 				v5 = v5 + t37
-				v4 = v4 + i32(1528)
+				v4 = v4 + i32(1560)
 				v8 = v8 + i32(-1)
 				if v8 != 0 {
 					goto l8
@@ -15502,37 +15502,37 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+66040))
+		t1 := int32(load32(mem, uint64(uint32(v0))+67072))
 		if uint32(t1) <= uint32(v1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v0))+66000))
+		t2 := int32(load32(mem, uint64(uint32(v0))+67032))
 		v6 = t2
-		t3 := int32(mem[uint32(v0+v1+i32(66008))])
+		t3 := int32(mem[uint32(v0+v1+i32(67040))])
 		t4 := v0
 		v1 = t3
-		v0 = t4 + v1*i32(1528)
-		v5 = v0 + i32(1608)
+		v0 = t4 + v1*i32(1560)
+		v5 = v0 + i32(1616)
 		t5 := m._rlk_node_state_of(v5)
 		mem = m.memory
 		v7 = t5
-		t6 := int64(load64(mem, uint32(v0+i32(1664))))
+		t6 := int64(load64(mem, uint32(v0+i32(1672))))
 		v8 = t6
-		t7 := int64(load64(mem, uint32(v0+i32(1912))))
+		t7 := int64(load64(mem, uint32(v0+i32(1920))))
 		v9 = t7
-		t8 := int64(load64(mem, uint32(v0+i32(1920))))
+		t8 := int64(load64(mem, uint32(v0+i32(1928))))
 		v10 = t8
-		t9 := int64(load64(mem, uint32(v0+i32(1928))))
+		t9 := int64(load64(mem, uint32(v0+i32(1936))))
 		v11 = t9
-		t10 := int64(load64(mem, uint32(v0+i32(1936))))
+		t10 := int64(load64(mem, uint32(v0+i32(1944))))
 		v12 = t10
-		t11 := int64(load64(mem, uint32(v0+i32(1944))))
+		t11 := int64(load64(mem, uint32(v0+i32(1952))))
 		v13 = t11
-		t12 := int64(load64(mem, uint32(v0+i32(1952))))
+		t12 := int64(load64(mem, uint32(v0+i32(1960))))
 		v14 = t12
-		t13 := int64(load32(mem, uint32(v0+i32(1696))))
+		t13 := int64(load32(mem, uint32(v0+i32(1704))))
 		v15 = t13
-		t14 := int64(load32(mem, uint32(v0+i32(1704))))
+		t14 := int64(load32(mem, uint32(v0+i32(1712))))
 		v16 = t14
 		t15 := int32(load32(mem, uint32(v5)))
 		v17 = t15
@@ -15542,7 +15542,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
 		mem = m.memory
 		v18 = t19
-		t20 := int64(load64(mem, uint32(v0+i32(1960))))
+		t20 := int64(load64(mem, uint32(v0+i32(1968))))
 		v19 = t20
 		t21 := m._rlk_node_can_vote(v5)
 		mem = m.memory
@@ -15567,7 +15567,7 @@ func (m *Module) _redlock_client_node_stats_sized(v0, v1, v2, v3 int32) int32 {
 		}
 		t24 := int64(uint64(p23) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(t22))+88, uint64(t24))
-		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1968)), uint32(i32(160)))
+		memory_copy(mem, uint32(v4+i32(104)), uint32(v0+i32(1976)), uint32(i32(160)))
 		t25 := int64(load64(mem, uint64(uint32(v4))+104))
 		t26 := int64(load64(mem, uint32(v4+i32(112))))
 		t27 := int64(load64(mem, uint32(v4+i32(120))))
@@ -15817,9 +15817,9 @@ l0:
 				v6 = t27
 				v7 = i32(0)
 				{
-					t28 := int32(mem[uint32(v0+v2+i32(66008))])
-					v8 = v0 + t28*i32(1528)
-					v9 = v8 + i32(1608)
+					t28 := int32(mem[uint32(v0+v2+i32(67040))])
+					v8 = v0 + t28*i32(1560)
+					v9 = v8 + i32(1616)
 					t29 := m._rlk_node_state_of(v9)
 					mem = m.memory
 					if t29 != i32(2) {
@@ -15834,7 +15834,7 @@ l0:
 					mem = m.memory
 					v5 = t34
 					v7 = i32(1)
-					t35 := int64(load64(mem, uint32(v8+i32(1664))))
+					t35 := int64(load64(mem, uint32(v8+i32(1672))))
 					if uint64(t35) <= uint64(v5) {
 						goto l5
 					}
@@ -16681,7 +16681,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	v3 = i32(28840)
 	mem := m.memory
 	{
-		t1 := int32(mem[uint64(uint32(v0))+66053])
+		t1 := int32(mem[uint64(uint32(v0))+67085])
 		if t1 != 0 {
 			goto l0
 		}
@@ -16699,7 +16699,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	}
 l0:
 	{
-		t5 := int32(mem[uint64(uint32(v0))+66052])
+		t5 := int32(mem[uint64(uint32(v0))+67084])
 		if t5 != 0 {
 			goto l1
 		}
@@ -16716,7 +16716,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(50504), i32(4), i64(0), v3, i32(32131), v2)
+		m._rlk_warn(v0+i32(51536), i32(4), i64(0), v3, i32(32131), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -16748,7 +16748,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							goto l2
 						}
 					}
-					mem[uint64(uint32(v0))+66052] = byte(i32(0))
+					mem[uint64(uint32(v0))+67084] = byte(i32(0))
 					goto l3
 				}
 				v5 = i32(0)
@@ -16760,12 +16760,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if uint32(v5) < uint32(v4) {
 				p5 = 1
 			}
-			mem[uint64(uint32(t4))+66052] = byte(p5)
+			mem[uint64(uint32(t4))+67084] = byte(p5)
 			if uint32(v5) >= uint32(v4) {
 				goto l3
 			}
 			{
-				t6 := v0 + i32(50616)
+				t6 := v0 + i32(51648)
 				v7 = v0 + i32(132)
 				t7 := m._rlk_tls_open(t6, v7, v3+i32(32), i32(1024))
 				mem = m.memory
@@ -16840,7 +16840,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		}
 	l3:
 		v9 = i32(0)
-		t18 := int32(mem[uint64(uint32(v0))+66053])
+		t18 := int32(mem[uint64(uint32(v0))+67085])
 		if t18 == 0 {
 			goto l8
 		}
@@ -16850,7 +16850,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 			if t19 != 0 {
 				goto l9
 			}
-			t20 := int32(load32(mem, uint64(uint32(v0))+66044))
+			t20 := int32(load32(mem, uint64(uint32(v0))+67076))
 			var p21 int32
 			if t20 != i32(0) {
 				p21 = 1
@@ -16978,7 +16978,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			}
 			v8 = i32(0)
-			t4 := int32(mem[uint64(uint32(v0))+66052])
+			t4 := int32(mem[uint64(uint32(v0))+67084])
 			if t4 != 0 {
 				goto l4
 			}
@@ -16991,7 +16991,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		}
 	l3:
 		v8 = i32(0)
-		t7 := int32(mem[uint64(uint32(v0))+66053])
+		t7 := int32(mem[uint64(uint32(v0))+67085])
 		if t7 == 0 {
 			goto l4
 		}
@@ -17001,7 +17001,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			if t8 != 0 {
 				goto l5
 			}
-			t9 := int32(load32(mem, uint64(uint32(v0))+66044))
+			t9 := int32(load32(mem, uint64(uint32(v0))+67076))
 			var p10 int32
 			if v2|t9 != i32(0) {
 				p10 = 1
@@ -21133,7 +21133,7 @@ func (m *Module) _fail(v0, v1, v2 int32) {
 					v10 = p8
 				}
 			l3:
-				v6 = v6 + i32(1528)
+				v6 = v6 + i32(1560)
 				v9 = v9 | v10
 				t9 := v5
 				v8 = v8 + i32(1)
@@ -21654,7 +21654,7 @@ func (m *Module) _rlk_admission_is_full(v0 int32) int32 {
 				}
 			}
 		l2:
-			v3 = v3 + i32(1528)
+			v3 = v3 + i32(1560)
 			v0 = v0 + i32(1)
 			var p5 int32
 			if uint32(v0) < uint32(v1) {
@@ -21769,7 +21769,7 @@ func (m *Module) _rlk_admission_wait(v0 int32) int32 {
 						}
 					}
 				l3:
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					v5 = v5 + i32(1)
 					var p8 int32
 					if uint32(v5) < uint32(v2) {
@@ -21874,17 +21874,18 @@ l1:
 		store32(mem, uint32(v7+i32(76)), uint32(t9))
 		t10 := m._rlk_name_hold(v1)
 		mem = m.memory
-		v0 = t10
+		v6 = t10
 		store32(mem, uint64(uint32(v7))+48, uint32(v2))
-		store32(mem, uint64(uint32(v7))+52, uint32(v0))
+		store32(mem, uint64(uint32(v7))+52, uint32(v6))
 		store32(mem, uint64(uint32(v7))+44, uint32(v2))
 		store32(mem, uint64(uint32(v7))+32, uint32(i32(1)))
 		if v4 == 0 {
 			goto l2
 		}
-		mem[uint64(uint32(v7))+36] = byte(v4)
 		t11 := int32(mem[uint64(uint32(v7))+37])
 		mem[uint64(uint32(v7))+37] = byte(t11 | i32(1))
+		store32(mem, uint64(uint32(v0))+560, uint32(v7))
+		mem[uint64(uint32(v7))+36] = byte(v4)
 		t12 := int32(load32(mem, uint64(uint32(v7))+120))
 		memory_copy(mem, uint32(t12), uint32(v3), uint32(v4))
 	}
@@ -21901,7 +21902,7 @@ func (m *Module) _rlk_attempt_ask(v0, v1, v2, v3 int32, v4 int64) int32 {
 			{
 				t1 := int32(load32(mem, uint64(uint32(v0))+40))
 				t2 := int32(load32(mem, uint64(uint32(t1))+60))
-				t3 := m._rlk_node_ask(t2+v1*i32(1528), v0, v2, v3, v4)
+				t3 := m._rlk_node_ask(t2+v1*i32(1560), v0, v2, v3, v4)
 				mem = m.memory
 				v3 = t3
 				if v3 != 0 {
@@ -21935,7 +21936,7 @@ func (m *Module) _rlk_attempt_release(v0, v1, v2 int32, v3 int64) int32 {
 	{
 		t1 := int32(load32(mem, uint64(uint32(v0))+40))
 		t2 := int32(load32(mem, uint64(uint32(t1))+60))
-		v5 = v1 * i32(1528)
+		v5 = v1 * i32(1560)
 		v6 = t2 + v5
 		t3 := int32(load32(mem, uint64(uint32(v6))+8))
 		if t3 == i32(2) {
@@ -21964,7 +21965,7 @@ l0:
 		v6 = v0 + v1*i32(24)
 		t9 := int32(mem[uint32(v6+i32(145))])
 		if t9 != 0 {
-			m.___assert_fail(i32(44895), i32(46567), i32(402), i32(37813))
+			m.___assert_fail(i32(44895), i32(46567), i32(403), i32(37813))
 			panic("unreachable")
 		}
 		t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -21976,7 +21977,7 @@ l0:
 				if t12 != 0 {
 					goto l2
 				}
-				v1 = v7 + v1*i32(1528)
+				v1 = v7 + v1*i32(1560)
 				t13 := int32(load32(mem, uint64(uint32(v1))+8))
 				if t13 == i32(2) {
 					goto l2
@@ -22178,7 +22179,7 @@ func (m *Module) _rlk_attempt_pass(v0, v1, v2 int32) {
 				mem[uint32(v5)] = byte(i32(0))
 			}
 		l1:
-			v6 = v6 + i32(1528)
+			v6 = v6 + i32(1560)
 			v5 = v5 + i32(24)
 			v7 = v7 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22240,7 +22241,7 @@ func (m *Module) _rlk_attempt_detach(v0 int32) {
 				mem[uint32(v3)] = byte(i32(0))
 			}
 		l1:
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v3 = v3 + i32(24)
 			v5 = v5 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22300,7 +22301,7 @@ func (m *Module) _rlk_attempt_leave(v0 int32) {
 				mem[uint32(v3)] = byte(i32(0))
 			}
 		l1:
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v3 = v3 + i32(24)
 			v5 = v5 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22423,7 +22424,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t18 := int32(mem[uint32(v2+i32(-5))])
 					if t18 != 0 {
-						m.___assert_fail(i32(44895), i32(46567), i32(402), i32(37813))
+						m.___assert_fail(i32(44895), i32(46567), i32(403), i32(37813))
 						panic("unreachable")
 					}
 					t19 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22434,7 +22435,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					mem = m.memory
 				}
 			l2:
-				v6 = v6 + i32(1528)
+				v6 = v6 + i32(1560)
 				v2 = v2 + i32(24)
 				v7 = v7 + i32(1)
 				t23 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22794,41 +22795,76 @@ l1:
 		return
 	}
 }
-func (m *Module) _rlk_debts_forget_reusable(v0 int32) {
-	var v1, v2, v3 int32
+func (m *Module) _rlk_debts_forget_reusable(v0, v1 int32) {
+	var v2, v3, v4, v5 int32
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+92))
-		v1 = t0
-		if v1 == 0 {
+		v2 = t0
+		if v2 == 0 {
 			return
 		}
-	l2:
+	l4:
 		{
-			v2 = v1
-			t1 := int32(load32(mem, uint32(v2)))
-			v1 = t1
+			v3 = v2
+			t1 := int32(load32(mem, uint64(uint32(v0))+4))
+			v4 = v3 + (i32(0)-t1)*i32(24)
+			v2 = i32(0)
 			{
-				t2 := int32(load32(mem, uint64(uint32(v0))+4))
-				v3 = v2 + (i32(0)-t2)*i32(24)
-				t3 := int32(mem[uint32(v3+i32(-91))])
-				if t3&i32(1) == 0 {
+				t2 := int32(mem[uint64(uint32(v3))+20])
+				if t2 == 0 {
 					goto l1
 				}
-				v3 = v3 + i32(-128)
-				t4 := int32(load32(mem, uint64(uint32(v3))+4))
-				if t4 != 0 {
-					goto l1
+				t3 := int64(load64(mem, uint64(uint32(v0))+336))
+				var p4 int32
+				if t3 != i64(0) {
+					p4 = 1
 				}
-				m._rlk_node_withdraw_release(v0, v3)
-				mem = m.memory
-				mem[uint64(uint32(v2))+18] = byte(i32(0))
-				m._settle(v0, v2)
-				mem = m.memory
+				v2 = p4
 			}
 		l1:
-			if v1 != 0 {
-				goto l2
+			v4 = v4 + i32(-128)
+			v5 = v1
+			{
+				if v1 != 0 {
+					goto l2
+				}
+				v5 = v1
+				if v2 != 0 {
+					goto l2
+				}
+				t5 := int32(load32(mem, uint32(v0)))
+				t6 := int32(load32(mem, uint64(uint32(t5))+560))
+				var p7 int32
+				if t6 != v4 {
+					p7 = 1
+				}
+				v5 = p7
+			}
+		l2:
+			t8 := int32(load32(mem, uint32(v3)))
+			v2 = t8
+			{
+				t9 := int32(mem[uint64(uint32(v4))+37])
+				if t9&i32(1) == 0 {
+					goto l3
+				}
+				t10 := int32(load32(mem, uint64(uint32(v4))+4))
+				if t10 != 0 {
+					goto l3
+				}
+				if v5^i32(1) != 0 {
+					goto l3
+				}
+				m._rlk_node_withdraw_release(v0, v4)
+				mem = m.memory
+				mem[uint64(uint32(v3))+18] = byte(i32(0))
+				m._settle(v0, v3)
+				mem = m.memory
+			}
+		l3:
+			if v2 != 0 {
+				goto l4
 			}
 		}
 	}
@@ -22922,7 +22958,7 @@ l9:
 						mem = m.memory
 					}
 				l7:
-					v6 = v6 + i32(1528)
+					v6 = v6 + i32(1560)
 					v7 = v7 + i32(1)
 					t17 := int32(load32(mem, uint32(v0)))
 					t18 := v7
@@ -23041,7 +23077,7 @@ func (m *Module) _rlk_attempt_owed_part(v0, v1, v2, v3 int32) int32 {
 			}
 			t1 := int32(load32(mem, uint32(v0)))
 			t2 := int32(load32(mem, uint64(uint32(t1))+60))
-			v7 = t2 + v5*i32(1528)
+			v7 = t2 + v5*i32(1560)
 			t3 := int32(load32(mem, uint64(uint32(v7))+92))
 			v4 = t3
 			if v4 == 0 {
@@ -23737,17 +23773,17 @@ func (m *Module) _rlk_change_plan(v0, v1 int32) int32 {
 		v6 = i32(0)
 		goto l2
 	l1:
-		v7 = v5 + i32(3192)
+		v7 = v5 + i32(3256)
 		v8 = v2 & i32(-4)
 		v6 = i32(0)
 	l3:
 		{
-			t4 := int32(mem[uint32(v7+i32(-3056))])
-			t5 := int32(mem[uint32(v7+i32(-1528))])
+			t4 := int32(mem[uint32(v7+i32(-3120))])
+			t5 := int32(mem[uint32(v7+i32(-1560))])
 			t6 := int32(mem[uint32(v7)])
-			t7 := int32(mem[uint32(v7+i32(1528))])
+			t7 := int32(mem[uint32(v7+i32(1560))])
 			v3 = v3 + t4 + t5 + t6 + t7
-			v7 = v7 + i32(6112)
+			v7 = v7 + i32(6240)
 			t8 := v8
 			v6 = v6 + i32(4)
 			if t8 != v6 {
@@ -23758,12 +23794,12 @@ func (m *Module) _rlk_change_plan(v0, v1 int32) int32 {
 		if v4 == 0 {
 			goto l4
 		}
-		v7 = v5 + v6*i32(1528) + i32(136)
+		v7 = v5 + v6*i32(1560) + i32(136)
 	l5:
 		{
 			t9 := int32(mem[uint32(v7)])
 			v3 = v3 + t9
-			v7 = v7 + i32(1528)
+			v7 = v7 + i32(1560)
 			v4 = v4 + i32(-1)
 			if v4 != 0 {
 				goto l5
@@ -23807,7 +23843,7 @@ l0:
 						}
 					}
 				l8:
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					t14 := v2
 					v7 = v7 + i32(1)
 					if t14 != v7 {
@@ -24155,7 +24191,7 @@ l0:
 				v8 = t20
 			}
 		l5:
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v5 = v5 + i32(1)
 			if uint32(v5) < uint32(v8) {
 				goto l6
@@ -24234,7 +24270,7 @@ func (m *Module) _rlk_change_obstacle(v0, v1 int32) int32 {
 				v4 = i32_shl(i32(1), t12) | v4
 			}
 		l1:
-			v5 = v5 + i32(1528)
+			v5 = v5 + i32(1560)
 			v6 = v6 + i32(1)
 			t13 := int32(load32(mem, uint64(uint32(v0))+64))
 			if uint32(v6) < uint32(t13) {
@@ -24281,7 +24317,7 @@ l0:
 				v1 = p23
 			}
 		l4:
-			v6 = v6 + i32(1528)
+			v6 = v6 + i32(1560)
 			v3 = i32_shl(v1, v5) | v3
 			v5 = v5 + i32(1)
 			t24 := int32(load32(mem, uint64(uint32(v0))+64))
@@ -24499,7 +24535,7 @@ l10:
 							v12 = t30
 						}
 					l6:
-						v9 = v9 + i32(1528)
+						v9 = v9 + i32(1560)
 						v4 = v4 + i32(1)
 						if uint32(v4) < uint32(v12) {
 							goto l7
@@ -24553,6 +24589,7 @@ func (m *Module) _rlk_node_up(v0, v1 int32) {
 	var v2 int32
 	var v3 int64
 	var v4 int32
+	var v5 int64
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v2 = t0
@@ -24565,19 +24602,36 @@ func (m *Module) _rlk_node_up(v0, v1 int32) {
 	v2 = v0 + i32(1508)
 	t5 := int32(load32(mem, uint32(v2)))
 	v4 = t5
+	t6 := int64(load64(mem, uint64(uint32(v0))+1488))
+	v5 = t6
 	m._rlk_overlap_note(v0, v1)
 	mem = m.memory
 	{
-		t6 := int32(load32(mem, uint32(v2)))
-		if v4 == t6 {
+		t7 := int32(load32(mem, uint32(v2)))
+		var p8 int32
+		if v4 != t7 {
+			p8 = 1
+		}
+		v2 = p8
+		if v2 != 0 {
 			goto l0
 		}
-		m._rlk_debts_forget_reusable(v0)
+		t9 := int64(load64(mem, uint64(uint32(v0))+1488))
+		if t9 == v5 {
+			goto l1
+		}
+		t10 := m._rlk_overlap_may_have_twin(v0)
 		mem = m.memory
+		if t10 == 0 {
+			goto l1
+		}
 	}
 l0:
-	t7 := int32(load32(mem, uint32(v0)))
-	m._rlk_cluster_drop_overlaps(t7)
+	m._rlk_debts_forget_reusable(v0, v2)
+	mem = m.memory
+l1:
+	t11 := int32(load32(mem, uint32(v0)))
+	m._rlk_cluster_drop_overlaps(t11)
 	mem = m.memory
 	m._rlk_node_connected(v0, v1, v3)
 	mem = m.memory
@@ -24586,28 +24640,28 @@ l0:
 	m._rlk_node_send_waiting(v0, v3)
 	mem = m.memory
 	{
-		t8 := int32(load32(mem, uint32(v0)))
-		v2 = t8
-		t9 := int32(load32(mem, uint64(uint32(v2))+64))
-		if t9 == 0 {
-			goto l1
+		t12 := int32(load32(mem, uint32(v0)))
+		v2 = t12
+		t13 := int32(load32(mem, uint64(uint32(v2))+64))
+		if t13 == 0 {
+			goto l2
 		}
 		v1 = i32(0)
 		v4 = i32(0)
-	l2:
+	l3:
 		{
-			t10 := int32(load32(mem, uint64(uint32(v2))+60))
-			m._rlk_node_subscribe(t10 + v1)
+			t14 := int32(load32(mem, uint64(uint32(v2))+60))
+			m._rlk_node_subscribe(t14 + v1)
 			mem = m.memory
-			v1 = v1 + i32(1528)
+			v1 = v1 + i32(1560)
 			v4 = v4 + i32(1)
-			t11 := int32(load32(mem, uint64(uint32(v2))+64))
-			if uint32(v4) < uint32(t11) {
-				goto l2
+			t15 := int32(load32(mem, uint64(uint32(v2))+64))
+			if uint32(v4) < uint32(t15) {
+				goto l3
 			}
 		}
 	}
-l1:
+l2:
 	m._rlk_node_rearm(v0)
 }
 func (m *Module) _rlk_cluster_drop_overlaps(v0 int32) {
@@ -24626,7 +24680,7 @@ func (m *Module) _rlk_cluster_drop_overlaps(v0 int32) {
 		{
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+60))
-				v3 = t2 + v2*i32(1528)
+				v3 = t2 + v2*i32(1560)
 				t3 := int32(load32(mem, uint32(v3+i32(1504))))
 				if t3 != 0 {
 					goto l1
@@ -24679,7 +24733,7 @@ func (m *Module) _rlk_cluster_drop_overlaps(v0 int32) {
 					t17 := int32(load32(mem, uint64(uint32(v4))+60))
 					m._rlk_node_subscribe(t17 + v3)
 					mem = m.memory
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					v5 = v5 + i32(1)
 					t18 := int32(load32(mem, uint64(uint32(v4))+64))
 					if uint32(v5) < uint32(t18) {
@@ -24727,7 +24781,7 @@ l0:
 			t4 := int32(load32(mem, uint64(uint32(v1))+60))
 			m._rlk_node_subscribe(t4 + v0)
 			mem = m.memory
-			v0 = v0 + i32(1528)
+			v0 = v0 + i32(1560)
 			v2 = v2 + i32(1)
 			t5 := int32(load32(mem, uint64(uint32(v1))+64))
 			if uint32(v2) < uint32(t5) {
@@ -24744,11 +24798,11 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(58900), i32(46621), i32(128), i32(23943))
+			m.___assert_fail(i32(58900), i32(46621), i32(131), i32(23943))
 			panic("unreachable")
 		}
 		v8 = i32(0)
-		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1320)))
+		memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1328)))
 		store32(mem, uint64(uint32(v0))+4, uint32(v2))
 		store32(mem, uint32(v0), uint32(v1))
 		t1 := int64(load64(mem, uint32(v3)))
@@ -24817,7 +24871,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 				t16 := int32(load32(mem, uint64(uint32(v0))+60))
 				v1 = t16
 				store32(mem, uint32(v1+v3+i32(292)), uint32(i32(55)))
-				v3 = v3 + i32(1528)
+				v3 = v3 + i32(1560)
 				t17 := v5
 				v8 = v8 + i32(1)
 				if t17 != v8 {
@@ -24877,7 +24931,7 @@ func (m *Module) _on_node_alarm(v0 int32, v1 int64) {
 			t10 := int32(load32(mem, uint64(uint32(v3))+60))
 			m._rlk_node_subscribe(t10 + v0)
 			mem = m.memory
-			v0 = v0 + i32(1528)
+			v0 = v0 + i32(1560)
 			v4 = v4 + i32(1)
 			t11 := int32(load32(mem, uint64(uint32(v3))+64))
 			if uint32(v4) < uint32(t11) {
@@ -24923,7 +24977,7 @@ l4:
 			t17 := int32(load32(mem, uint64(uint32(v3))+60))
 			m._rlk_node_subscribe(t17 + v0)
 			mem = m.memory
-			v0 = v0 + i32(1528)
+			v0 = v0 + i32(1560)
 			v4 = v4 + i32(1)
 			t18 := int32(load32(mem, uint64(uint32(v3))+64))
 			if uint32(v4) < uint32(t18) {
@@ -25002,14 +25056,14 @@ func (m *Module) _rlk_cluster_find_place(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+60))
-		v3 = t1 + v1*i32(1528) + i32(136)
+		v3 = t1 + v1*i32(1560) + i32(136)
 	l1:
 		{
 			t2 := int32(mem[uint32(v3)])
 			if t2 != 0 {
 				goto l0
 			}
-			v3 = v3 + i32(1528)
+			v3 = v3 + i32(1560)
 			t3 := v2
 			v1 = v1 + i32(1)
 			if t3 != v1 {
@@ -25030,7 +25084,7 @@ func (m *Module) _rlk_cluster_add_node(v0, v1 int32) {
 	var v2, v3 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+60))
-	v2 = v1 * i32(1528)
+	v2 = v1 * i32(1560)
 	m._rlk_node_init(t0+v2, v0, v1)
 	mem = m.memory
 	t1 := int32(load32(mem, uint64(uint32(v0))+60))
@@ -25058,7 +25112,7 @@ l0:
 		v3 = t6
 	}
 l1:
-	m._rlk_node_connect(v3 + v1*i32(1528))
+	m._rlk_node_connect(v3 + v1*i32(1560))
 }
 func (m *Module) _rlk_cluster_start(v0 int32) {
 	var v1, v2, v3 int32
@@ -25087,7 +25141,7 @@ func (m *Module) _rlk_cluster_start(v0 int32) {
 			t4 := int32(load32(mem, uint64(uint32(v0))+60))
 			m._rlk_node_connect(t4 + v1)
 			mem = m.memory
-			v1 = v1 + i32(1528)
+			v1 = v1 + i32(1560)
 			v2 = v2 + i32(1)
 			t5 := int32(load32(mem, uint64(uint32(v0))+64))
 			if uint32(v2) < uint32(t5) {
@@ -25114,7 +25168,7 @@ func (m *Module) _rlk_cluster_stop(v0 int32) {
 			t2 := int32(load32(mem, uint64(uint32(v0))+60))
 			m._rlk_debts_forget(t2 + v1)
 			mem = m.memory
-			v1 = v1 + i32(1528)
+			v1 = v1 + i32(1560)
 			v2 = v2 + i32(1)
 			t3 := int32(load32(mem, uint64(uint32(v0))+64))
 			if uint32(v2) < uint32(t3) {
@@ -25131,7 +25185,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(50897), i32(46621), i32(205), i32(37823))
+		m.___assert_fail(i32(50897), i32(46621), i32(208), i32(37823))
 		panic("unreachable")
 	}
 l0:
@@ -25163,7 +25217,7 @@ func (m *Module) _rlk_cluster_owed(v0 int32) int32 {
 				v1 = t4
 			}
 		l1:
-			v2 = v2 + i32(1528)
+			v2 = v2 + i32(1560)
 			v4 = v4 + i32(1)
 			if uint32(v4) < uint32(v1) {
 				goto l2
@@ -25402,7 +25456,7 @@ func (m *Module) _plan(v0 int32, v1 int64) {
 						v11 = p22
 					}
 				l11:
-					v9 = v9 + i32(1528)
+					v9 = v9 + i32(1560)
 					t23 := v6
 					v8 = v8 + i32(1)
 					if t23 != v8 {
@@ -26078,7 +26132,7 @@ func (m *Module) _rlk_early_from_us(v0 int32, v1 int64) int64 {
 				p9 = 1
 			}
 			v2 = i32_shl(p8&p9, v8) | v2
-			v7 = v9 + i32(1528)
+			v7 = v9 + i32(1560)
 			v3 = i32_shl(v11, v8) | v3
 			t10 := int32(mem[uint32(v9+i32(-35))])
 			v4 = i32_shl(t10, v8) | v4
@@ -26158,7 +26212,7 @@ l0:
 		v3 = v6 & i32(-2)
 		v10 = i64(0)
 		v2 = i32(0)
-		v9 = i32(1592)
+		v9 = i32(1624)
 	l12:
 		{
 			t27 := v8
@@ -26167,7 +26221,7 @@ l0:
 				goto l10
 			}
 			t28 := int32(load32(mem, uint64(uint32(v5))+60))
-			t29 := int64(load64(mem, uint32(t28+v9+i32(-1528))))
+			t29 := int64(load64(mem, uint32(t28+v9+i32(-1560))))
 			v1 = t29
 			p30 := v10
 			if uint64(v1) > uint64(v10) {
@@ -26192,7 +26246,7 @@ l0:
 			v10 = p34
 		}
 	l11:
-		v9 = v9 + i32(3056)
+		v9 = v9 + i32(3120)
 		v2 = v2 + i32(1)
 		if v2 != v3 {
 			goto l12
@@ -26206,7 +26260,7 @@ l0:
 			goto l7
 		}
 		t35 := int32(load32(mem, uint64(uint32(v5))+60))
-		t36 := int64(load64(mem, uint64(uint32(t35+v9*i32(1528)))+64))
+		t36 := int64(load64(mem, uint64(uint32(t35+v9*i32(1560)))+64))
 		v1 = t36
 		p37 := v10
 		if uint64(v1) > uint64(v10) {
@@ -26292,7 +26346,7 @@ func (m *Module) _rlk_early_obstacle(v0 int32, v1 int64) int32 {
 				p9 = 1
 			}
 			v6 = i32_shl(p8&p9, v10) | v6
-			v8 = v4 + i32(1528)
+			v8 = v4 + i32(1560)
 			v7 = i32_shl(v12, v10) | v7
 			t10 := int32(mem[uint32(v4+i32(-43))])
 			v9 = i32_shl(t10, v10) | v9
@@ -26391,13 +26445,13 @@ func (m *Module) _rlk_early_guarded(v0 int32, v1 int64) int32 {
 			v0 = i32(0)
 			goto l2
 		l1:
-			v5 = v4 + i32(3112)
+			v5 = v4 + i32(3176)
 			v6 = v2 & i32(-4)
 			v2 = i32(0)
 			v0 = i32(0)
 		l3:
 			{
-				t2 := int64(load64(mem, uint32(v5+i32(1528))))
+				t2 := int64(load64(mem, uint32(v5+i32(1560))))
 				var p3 int32
 				if uint64(t2) > uint64(v1) {
 					p3 = 1
@@ -26408,20 +26462,20 @@ func (m *Module) _rlk_early_guarded(v0 int32, v1 int64) int32 {
 				if uint64(t4) > uint64(v1) {
 					p6 = 1
 				}
-				t7 := int64(load64(mem, uint32(v5+i32(-1528))))
+				t7 := int64(load64(mem, uint32(v5+i32(-1560))))
 				t8 := i32_shl(p6, v0+i32(2))
 				var p9 int32
 				if uint64(t7) > uint64(v1) {
 					p9 = 1
 				}
-				t10 := int64(load64(mem, uint32(v5+i32(-3056))))
+				t10 := int64(load64(mem, uint32(v5+i32(-3120))))
 				t11 := i32_shl(p9, v0+i32(1))
 				var p12 int32
 				if uint64(t10) > uint64(v1) {
 					p12 = 1
 				}
 				v2 = t5 | (t8 | (t11 | (i32_shl(p12, v0) | v2)))
-				v5 = v5 + i32(6112)
+				v5 = v5 + i32(6240)
 				v0 = v0 + i32(4)
 				if v0 != v6 {
 					goto l3
@@ -26431,7 +26485,7 @@ func (m *Module) _rlk_early_guarded(v0 int32, v1 int64) int32 {
 			if v3 == 0 {
 				goto l4
 			}
-			v5 = v4 + v0*i32(1528) + i32(56)
+			v5 = v4 + v0*i32(1560) + i32(56)
 		l5:
 			{
 				t13 := int64(load64(mem, uint32(v5)))
@@ -26440,7 +26494,7 @@ func (m *Module) _rlk_early_guarded(v0 int32, v1 int64) int32 {
 					p14 = 1
 				}
 				v2 = i32_shl(p14, v0) | v2
-				v5 = v5 + i32(1528)
+				v5 = v5 + i32(1560)
 				v0 = v0 + i32(1)
 				v3 = v3 + i32(-1)
 				if v3 != 0 {
@@ -26483,7 +26537,7 @@ func (m *Module) _rlk_early_nodes(v0 int32, v1 int64) int32 {
 				v2 = t5
 			}
 		l1:
-			v3 = v3 + i32(1528)
+			v3 = v3 + i32(1560)
 			v4 = i32_shl(v6, v5) | v4
 			v5 = v5 + i32(1)
 			if uint32(v5) < uint32(v2) {
@@ -26534,7 +26588,7 @@ l2:
 		v4 = t7
 	}
 l1:
-	v5 = v5 + i32(1528)
+	v5 = v5 + i32(1560)
 	v6 = i32_shl(v8, v7) | v6
 	v7 = v7 + i32(1)
 	if uint32(v7) < uint32(v4) {
@@ -26858,7 +26912,7 @@ func (m *Module) _rlk_fence_propose(v0 int32) int64 {
 					}
 				}
 			l2:
-				v5 = v5 + i32(1528)
+				v5 = v5 + i32(1560)
 				v6 = v6 + i32(1)
 				var p16 int32
 				if uint32(v6) < uint32(v4) {
@@ -26997,7 +27051,7 @@ func (m *Module) _rlk_fence_note_floor(v0 int32, v1 int64) {
 					}
 				}
 			l2:
-				v4 = v4 + i32(1528)
+				v4 = v4 + i32(1560)
 				v5 = v5 + i32(1)
 				var p10 int32
 				if uint32(v5) < uint32(v3) {
@@ -27099,7 +27153,7 @@ l1:
 						}
 					}
 				l5:
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					v4 = v4 + i32(1)
 					var p22 int32
 					if uint32(v4) < uint32(v5) {
@@ -27130,7 +27184,7 @@ l1:
 		v4 = t27
 		t28 := int32(load32(mem, uint64(uint32(v4))+60))
 		t29 := int64(load64(mem, uint64(uint32(v3))+24))
-		t30 := t28 + v1*i32(1528)
+		t30 := t28 + v1*i32(1560)
 		v8 = t29
 		store64(mem, uint64(uint32(t30))+256, uint64(v8-v7))
 		t31 := int32(load32(mem, uint64(uint32(v0))+216))
@@ -27895,7 +27949,7 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 							p27 = t26
 						}
 						store64(mem, uint32(t23), uint64(p27))
-						v7 = v7 + i32(1528)
+						v7 = v7 + i32(1560)
 						v6 = v6 + i32(8)
 						v13 = v13 + i32(8)
 						t28 := v4
@@ -28078,7 +28132,7 @@ func (m *Module) _rlk_fence_mend(v0 int32) int32 {
 				}
 			l17:
 				v4 = v4 + i32(16)
-				v7 = v7 + i32(1528)
+				v7 = v7 + i32(1560)
 				v6 = v6 + i32(-1)
 				if v6 != 0 {
 					goto l18
@@ -30267,7 +30321,7 @@ func (m *Module) _rlk_guard_lists(v0, v1, v2 int32) {
 			store32(mem, uint64(uint32(t12))+4, uint32(v4))
 		}
 	l1:
-		v2 = v2 + i32(1528)
+		v2 = v2 + i32(1560)
 		v3 = v3 + i32(-1)
 		if v3 != 0 {
 			goto l3
@@ -30301,7 +30355,7 @@ func (m *Module) _find_moved(v0 int32, v1 int64) {
 			{
 				{
 					t1 := int32(load32(mem, uint64(uint32(v0))+60))
-					v3 = t1 + v2*i32(1528)
+					v3 = t1 + v2*i32(1560)
 					t2 := int32(load32(mem, uint64(uint32(v3))+8))
 					switch t2 + i32(-1) {
 					case 1:
@@ -30342,7 +30396,7 @@ func (m *Module) _find_moved(v0 int32, v1 int64) {
 								}
 							}
 						l4:
-							v7 = v7 + i32(1528)
+							v7 = v7 + i32(1560)
 							v8 = v8 + i32(1)
 							var p9 int32
 							if uint32(v8) < uint32(v5) {
@@ -30392,7 +30446,7 @@ func (m *Module) _find_moved(v0 int32, v1 int64) {
 						}
 					}
 				l9:
-					v7 = v7 + i32(1528)
+					v7 = v7 + i32(1560)
 					v8 = v8 + i32(1)
 					var p15 int32
 					if uint32(v8) < uint32(v5) {
@@ -30444,7 +30498,7 @@ func (m *Module) _free_duplicates(v0 int32) {
 	l8:
 		{
 			t4 := int32(load32(mem, uint64(uint32(v0))+60))
-			v3 = t4 + v5*i32(1528)
+			v3 = t4 + v5*i32(1560)
 			t5 := int32(load32(mem, uint64(uint32(v3))+8))
 			if t5 != i32(2) {
 				goto l2
@@ -30498,7 +30552,7 @@ func (m *Module) _free_duplicates(v0 int32) {
 					}
 				}
 			l4:
-				v6 = v6 + i32(1528)
+				v6 = v6 + i32(1560)
 				v7 = v7 + i32(-1)
 				if v7 != 0 {
 					goto l7
@@ -30577,7 +30631,7 @@ func (m *Module) _free_duplicates(v0 int32) {
 			v3 = v3&v9 | v5
 		}
 	l9:
-		v6 = v6 + i32(1528)
+		v6 = v6 + i32(1560)
 		v1 = v1 + i32(-1)
 		if v1 != 0 {
 			goto l10
@@ -30733,7 +30787,7 @@ l3:
 			}
 		}
 	l6:
-		v4 = v4 + i32(1528)
+		v4 = v4 + i32(1560)
 		v5 = v5 + i32(-1)
 		if v5 != 0 {
 			goto l9
@@ -30997,7 +31051,7 @@ func (m *Module) _rlk_holder_unknown(v0 int32) int32 {
 					v6 = p9
 				}
 			l1:
-				v4 = v4 + i32(1528)
+				v4 = v4 + i32(1560)
 				v2 = v2 + i32(288)
 				v3 = i32_shl(v6, v5) | v3
 				t10 := v1
@@ -31074,7 +31128,7 @@ func (m *Module) _rlk_holder_witnesses(v0 int32) int32 {
 					v7 = p12
 				}
 			l2:
-				v3 = v3 + i32(1528)
+				v3 = v3 + i32(1560)
 				v2 = v2 + i32(288)
 				v4 = i32_shl(v7, v5) | v4
 				t13 := v1
@@ -31234,7 +31288,7 @@ func (m *Module) _rlk_holder_may_hold(v0, v1 int32) int32 {
 			}
 		l11:
 			v5 = v5 + i32(288)
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v12 = i32_shl(v11, v6) | v12
 			t24 := v3
 			v6 = v6 + i32(1)
@@ -32136,7 +32190,7 @@ func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
 					if uint32(v8+i32(-1)) < uint32(i32(3)) {
 						goto l3
 					}
-					v5 = v10 + i32(3320)
+					v5 = v10 + i32(3384)
 					v8 = v8 & i32(-4)
 					v11 = i32(0)
 					v7 = v2
@@ -32146,11 +32200,11 @@ func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
 						t12 := v1
 						t13 := v1
 						p10 := v7
-						if v5+i32(-3056) == v3 {
+						if v5+i32(-3120) == v3 {
 							p10 = v1
 						}
 						p14 := p10
-						if v5+i32(-1528) == v3 {
+						if v5+i32(-1560) == v3 {
 							p14 = t13
 						}
 						p15 := p14
@@ -32158,11 +32212,11 @@ func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
 							p15 = t12
 						}
 						p16 := p15
-						if v5+i32(1528) == v3 {
+						if v5+i32(1560) == v3 {
 							p16 = t11
 						}
 						v7 = p16
-						v5 = v5 + i32(6112)
+						v5 = v5 + i32(6240)
 						t17 := v8
 						v11 = v11 + i32(4)
 						if t17 != v11 {
@@ -32173,7 +32227,7 @@ func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
 					if v9 == 0 {
 						goto l2
 					}
-					v5 = v10 + v11*i32(1528) + i32(264)
+					v5 = v10 + v11*i32(1560) + i32(264)
 				l5:
 					{
 						p18 := v7
@@ -32181,7 +32235,7 @@ func (m *Module) _rlk_late_run(v0 int32, v1, v2 int64, v3 int32) {
 							p18 = v1
 						}
 						v7 = p18
-						v5 = v5 + i32(1528)
+						v5 = v5 + i32(1560)
 						v9 = v9 + i32(-1)
 						if v9 != 0 {
 							goto l5
@@ -33514,7 +33568,7 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 			t63 := m.t0[uint(t62)].(func(int32) int64)(t60)
 			mem = m.memory
 			v5 = t63
-			t64 := int64(load64(mem, uint64(uint32(v11+v1*i32(1528)))+64))
+			t64 := int64(load64(mem, uint64(uint32(v11+v1*i32(1560)))+64))
 			t66 := v0
 			t67 := v1
 			p65 := i32(2)
@@ -34080,7 +34134,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 					}
 				}
 			l3:
-				v3 = v3 + i32(1528)
+				v3 = v3 + i32(1560)
 				v7 = i32(1)
 				t10 := v6
 				v8 = v8 + i32(1)
@@ -34172,7 +34226,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 						}
 						t22 := int32(load32(mem, uint64(uint32(v8))+40))
 						t23 := int32(load32(mem, uint64(uint32(t22))+60))
-						t24 := int32(load32(mem, uint32(t23+v10*i32(1528)+i32(1508))))
+						t24 := int32(load32(mem, uint32(t23+v10*i32(1560)+i32(1508))))
 						v3 = t24
 						if v3 == 0 {
 							goto l10
@@ -35418,7 +35472,7 @@ func (m *Module) _rlk_loss_missing(v0, v1 int32) {
 	{
 		t6 := int32(load32(mem, uint64(uint32(v0))+40))
 		t7 := int32(load32(mem, uint64(uint32(t6))+60))
-		t8 := int64(load64(mem, uint64(uint32(t7+v1*i32(1528)))+64))
+		t8 := int64(load64(mem, uint64(uint32(t7+v1*i32(1560)))+64))
 		if uint64(t8) > uint64(v3) {
 			return
 		}
@@ -37014,13 +37068,13 @@ func (m *Module) _rlk_node_connected(v0, v1 int32, v2 int64) {
 		v4 = i32(0)
 		goto l2
 	l1:
-		v10 = v9 + i32(3392)
+		v10 = v9 + i32(3456)
 		v11 = v7 & i32(-4)
 		v5 = i32(0)
 		v4 = i32(0)
 	l3:
 		{
-			t6 := int64(load64(mem, uint32(v10+i32(1528))))
+			t6 := int64(load64(mem, uint32(v10+i32(1560))))
 			var p7 int32
 			if t6 != i64(0) {
 				p7 = 1
@@ -37031,20 +37085,20 @@ func (m *Module) _rlk_node_connected(v0, v1 int32, v2 int64) {
 			if t8 != i64(0) {
 				p10 = 1
 			}
-			t11 := int64(load64(mem, uint32(v10+i32(-1528))))
+			t11 := int64(load64(mem, uint32(v10+i32(-1560))))
 			t12 := i32_shl(p10, v5+i32(2))
 			var p13 int32
 			if t11 != i64(0) {
 				p13 = 1
 			}
-			t14 := int64(load64(mem, uint32(v10+i32(-3056))))
+			t14 := int64(load64(mem, uint32(v10+i32(-3120))))
 			t15 := i32_shl(p13, v5+i32(1))
 			var p16 int32
 			if t14 != i64(0) {
 				p16 = 1
 			}
 			v4 = t9 | (t12 | (t15 | (i32_shl(p16, v5) | v4)))
-			v10 = v10 + i32(6112)
+			v10 = v10 + i32(6240)
 			v5 = v5 + i32(4)
 			if v5 != v11 {
 				goto l3
@@ -37054,7 +37108,7 @@ func (m *Module) _rlk_node_connected(v0, v1 int32, v2 int64) {
 		if v8 == 0 {
 			goto l0
 		}
-		v10 = v9 + v5*i32(1528) + i32(336)
+		v10 = v9 + v5*i32(1560) + i32(336)
 	l4:
 		{
 			t17 := int64(load64(mem, uint32(v10)))
@@ -37063,7 +37117,7 @@ func (m *Module) _rlk_node_connected(v0, v1 int32, v2 int64) {
 				p18 = 1
 			}
 			v4 = i32_shl(p18, v5) | v4
-			v10 = v10 + i32(1528)
+			v10 = v10 + i32(1560)
 			v5 = v5 + i32(1)
 			v8 = v8 + i32(-1)
 			if v8 != 0 {
@@ -37112,7 +37166,7 @@ l0:
 			t24 := int32(load32(mem, uint64(uint32(v6))+60))
 			m._rlk_node_rearm(t24 + v5)
 			mem = m.memory
-			v5 = v5 + i32(1528)
+			v5 = v5 + i32(1560)
 			v10 = v10 + i32(1)
 			t25 := int32(load32(mem, uint64(uint32(v6))+64))
 			if uint32(v10) < uint32(t25) {
@@ -38259,7 +38313,7 @@ func (m *Module) _rlk_nodes_flush(v0 int32, v1 int64) {
 		v5 = i32(0)
 	l4:
 		{
-			t6 := int32(load32(mem, uint64(uint32(v4+v5*i32(1528)))+80))
+			t6 := int32(load32(mem, uint64(uint32(v4+v5*i32(1560)))+80))
 			v6 = t6
 			if v6 == 0 {
 				goto l1
@@ -38352,7 +38406,7 @@ func (m *Module) _rlk_nodes_rtt_us(v0 int32) int64 {
 				v3 = v3 | i32_shl(i32(1), v7)
 			}
 		l1:
-			v5 = v5 + i32(1528)
+			v5 = v5 + i32(1560)
 			v6 = v6 + i32(8)
 			t6 := v4
 			v7 = v7 + i32(1)
@@ -38745,7 +38799,7 @@ func (m *Module) _rlk_nodes_voters(v0 int32, v1 int64) int32 {
 					}
 				}
 			l1:
-				v2 = v2 + i32(1528)
+				v2 = v2 + i32(1560)
 				var p10 int32
 				if v5 == 0 {
 					p10 = 1
@@ -38783,7 +38837,7 @@ func (m *Module) _rlk_nodes_patience_us(v0 int32) int64 {
 func (m *Module) _rlk_node_init(v0, v1, v2 int32) {
 	var v3, v4 int64
 	mem := m.memory
-	memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1520)))
+	memory_zero(mem, uint32(v0+i32(8)), uint32(i32(1552)))
 	store64(mem, uint64(uint32(v0))+120, uint64(i64(-1)))
 	store64(mem, uint32(v0+i32(128)), uint64(i64(-1)))
 	store64(mem, uint64(uint32(v0))+144, uint64(i64(-1)))
@@ -39037,7 +39091,7 @@ func (m *Module) _subscribe_to_all(v0 int32) {
 			v1 = t14
 		}
 	l1:
-		v2 = v2 + i32(1528)
+		v2 = v2 + i32(1560)
 		v3 = v3 + i32(1)
 		if uint32(v3) < uint32(v1) {
 			goto l2
@@ -39102,7 +39156,7 @@ func (m *Module) _quorum_can_notify(v0 int32) int32 {
 				v7 = p12
 			}
 		l1:
-			v5 = v5 + i32(1528)
+			v5 = v5 + i32(1560)
 			v3 = i32_shl(v7, v6) | v3
 			t13 := v4
 			v6 = v6 + i32(1)
@@ -39183,18 +39237,18 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 					v7 = i32(0)
 					goto l3
 				l2:
-					v8 = v6 + i32(1776)
+					v8 = v6 + i32(1808)
 					v9 = v3 & i32(-2)
 					v3 = i32(0)
 					v7 = i32(0)
 				l6:
 					{
 						{
-							t9 := int32(mem[uint32(v8+i32(-1528))])
+							t9 := int32(mem[uint32(v8+i32(-1560))])
 							if t9 == 0 {
 								goto l4
 							}
-							t10 := int64(load64(mem, uint32(v8+i32(-1520))))
+							t10 := int64(load64(mem, uint32(v8+i32(-1552))))
 							store64(mem, uint32(v1+v3<<3), uint64(t10+v4))
 							v3 = v3 + i32(1)
 						}
@@ -39209,7 +39263,7 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 							v3 = v3 + i32(1)
 						}
 					l5:
-						v8 = v8 + i32(3056)
+						v8 = v8 + i32(3120)
 						t13 := v9
 						v7 = v7 + i32(2)
 						if t13 != v7 {
@@ -39221,7 +39275,7 @@ func (m *Module) _rlk_node_queue_join(v0 int32) {
 						if v5 == 0 {
 							goto l7
 						}
-						v8 = v6 + v7*i32(1528)
+						v8 = v6 + v7*i32(1560)
 						t14 := int32(mem[uint64(uint32(v8))+248])
 						if t14 == 0 {
 							goto l7
@@ -39445,7 +39499,7 @@ l0:
 			if uint32(t62) < uint32(i32(2)) {
 				goto l19
 			}
-			v8 = i32(1528)
+			v8 = i32(1560)
 			v7 = i32(1)
 		l20:
 			{
@@ -39453,7 +39507,7 @@ l0:
 				t64 := int64(load64(mem, uint64(uint32(v0))+224))
 				m._join_node(v0, t63+v8, t64)
 				mem = m.memory
-				v8 = v8 + i32(1528)
+				v8 = v8 + i32(1560)
 				v7 = v7 + i32(1)
 				t65 := int32(load32(mem, uint64(uint32(v0))+208))
 				t66 := v7
@@ -39668,7 +39722,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 							v3 = t29
 						}
 					l6:
-						v12 = v12 + i32(1528)
+						v12 = v12 + i32(1560)
 						v11 = v11 + i32(16)
 						v10 = i32_shl(v14, v13) | v10
 						v13 = v13 + i32(1)
@@ -39750,7 +39804,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 					}
 				l12:
 					v12 = v12 + i32(16)
-					v13 = v13 + i32(1528)
+					v13 = v13 + i32(1560)
 					v3 = v3 + i32(1)
 					t42 := int32(load32(mem, uint64(uint32(v8))+64))
 					if uint32(v3) < uint32(t42) {
@@ -39808,7 +39862,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				if uint32(t59) < uint32(i32(2)) {
 					goto l15
 				}
-				v3 = i32(1528)
+				v3 = i32(1560)
 				v13 = i32(1)
 			l16:
 				{
@@ -39816,7 +39870,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 					t61 := int64(load64(mem, uint64(uint32(v1))+224))
 					m._join_node(v1, t60+v3, t61)
 					mem = m.memory
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					v13 = v13 + i32(1)
 					t62 := int32(load32(mem, uint64(uint32(v1))+208))
 					t63 := v13
@@ -39933,7 +39987,7 @@ l3:
 			v5 = v5 | i32_shl(i32(1), v8)
 		}
 	l2:
-		v7 = v7 + i32(1528)
+		v7 = v7 + i32(1560)
 		v6 = v6 + i32(16)
 		t22 := v4
 		v8 = v8 + i32(1)
@@ -40448,7 +40502,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				t11 := int32(load32(mem, uint64(uint32(v1))+208))
 				v6 = t11
 				t12 := int32(load32(mem, uint64(uint32(v6))+60))
-				v7 = t12 + v2*i32(1528)
+				v7 = t12 + v2*i32(1560)
 				t13 := int32(load32(mem, uint64(uint32(v6))+4))
 				t14 := int32(load32(mem, uint32(v6)))
 				t15 := int32(load32(mem, uint32(t14)))
@@ -41832,215 +41886,323 @@ func (m *Module) _rlk_outbid_heard(v0, v1, v2, v3 int32) {
 	}
 }
 func (m *Module) _rlk_overlap_note(v0, v1 int32) {
-	var v2, v3 int64
-	var v4 int32
-	var v5 int64
-	var v6, v7, v8, v9 int32
-	var v10 int64
+	var v2 int64
+	var v3 int32
+	var v4 int64
+	var v5, v6, v7, v8 int32
+	var v9, v10 int64
 	v2 = i64(0)
-	v3 = i64(0)
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint32(v1)))
-		v4 = t0
+		v3 = t0
+		if v3 == 0 {
+			goto l0
+		}
+		t1 := int64(mem[uint32(v3)])
+		v4 = t1
 		if v4 == 0 {
 			goto l0
 		}
-		v3 = i64(0)
-		t1 := int64(mem[uint32(v4)])
-		v5 = t1
-		if v5 == 0 {
-			goto l0
-		}
 		{
-			t2 := m._strlen(v4)
+			t2 := m._strlen(v3)
 			mem = m.memory
-			v6 = t2
-			if v6 != 0 {
+			v5 = t2
+			if v5 != 0 {
 				goto l1
 			}
-			v5 = i64(256)
+			v4 = i64(256)
 			goto l2
 		}
 	l1:
-		v5 = (v5 | i64(256)) * i64(0x100000001b3)
-		v7 = i32(1)
-		if v6 == i32(1) {
+		v4 = (v4 | i64(256)) * i64(0x100000001b3)
+		v6 = i32(1)
+		if v5 == i32(1) {
 			goto l2
 		}
-		v8 = v6 + i32(-1)
-		v9 = v8 & i32(3)
-		if uint32(v6+i32(-2)) < uint32(i32(3)) {
+		v7 = v5 + i32(-1)
+		v8 = v7 & i32(3)
+		if uint32(v5+i32(-2)) < uint32(i32(3)) {
 			goto l3
 		}
-		v8 = v8 & i32(-4)
-		v7 = i32(0)
+		v7 = v7 & i32(-4)
+		v6 = i32(0)
 	l4:
 		{
-			t3 := v5
-			v6 = v4 + v7
-			t4 := int64(mem[uint32(v6+i32(1))])
-			t5 := int64(mem[uint32(v6+i32(2))])
-			t6 := int64(mem[uint32(v6+i32(3))])
-			t7 := int64(mem[uint32(v6+i32(4))])
-			v5 = ((((t3^t4)*i64(0x100000001b3)^t5)*i64(0x100000001b3)^t6)*i64(0x100000001b3) ^ t7) * i64(0x100000001b3)
-			t8 := v8
-			v7 = v7 + i32(4)
-			if t8 != v7 {
+			t3 := v4
+			v5 = v3 + v6
+			t4 := int64(mem[uint32(v5+i32(1))])
+			t5 := int64(mem[uint32(v5+i32(2))])
+			t6 := int64(mem[uint32(v5+i32(3))])
+			t7 := int64(mem[uint32(v5+i32(4))])
+			v4 = ((((t3^t4)*i64(0x100000001b3)^t5)*i64(0x100000001b3)^t6)*i64(0x100000001b3) ^ t7) * i64(0x100000001b3)
+			t8 := v7
+			v6 = v6 + i32(4)
+			if t8 != v6 {
 				goto l4
 			}
 		}
-		v7 = v7 + i32(1)
+		v6 = v6 + i32(1)
 	l3:
-		if v9 == 0 {
+		if v8 == 0 {
 			goto l2
 		}
-		v6 = v4 + v7
+		v5 = v3 + v6
 	l5:
 		{
-			t9 := int64(mem[uint32(v6)])
-			v5 = (v5 ^ t9) * i64(0x100000001b3)
-			v6 = v6 + i32(1)
-			v9 = v9 + i32(-1)
-			if v9 != 0 {
+			t9 := int64(mem[uint32(v5)])
+			v4 = (v4 ^ t9) * i64(0x100000001b3)
+			v5 = v5 + i32(1)
+			v8 = v8 + i32(-1)
+			if v8 != 0 {
 				goto l5
 			}
 		}
 	l2:
-		v3 = int64(uint64(v5)>>32) ^ v5
+		v2 = int64(uint64(v4)>>32) ^ v4
 	}
 l0:
-	store64(mem, uint64(uint32(v0))+1488, uint64(v3))
 	{
-		t10 := int32(load32(mem, uint64(uint32(v1))+136))
+		t10 := int64(load64(mem, uint64(uint32(v0))+1488))
+		t11 := v2
 		v4 = t10
-		if v4 == 0 {
+		if t11 == v4 {
 			goto l6
 		}
-		t11 := int64(mem[uint32(v4)])
-		v10 = t11
-		if v10 == 0 {
-			goto l6
+		v5 = v0 + i32(1512)
+		t12 := int64(load64(mem, uint32(v5+i32(16))))
+		v9 = t12
+		t13 := int64(load64(mem, uint32(v5+i32(8))))
+		v10 = t13
+		t14 := int64(load64(mem, uint32(v5)))
+		store64(mem, uint32(v0+i32(1520)), uint64(t14))
+		store64(mem, uint32(v0+i32(1528)), uint64(v10))
+		store64(mem, uint32(v0+i32(1536)), uint64(v9))
+		store64(mem, uint64(uint32(v0))+1512, uint64(v4))
+	}
+l6:
+	store64(mem, uint64(uint32(v0))+1488, uint64(v2))
+	v4 = i64(0)
+	{
+		t15 := int32(load32(mem, uint64(uint32(v1))+136))
+		v3 = t15
+		if v3 == 0 {
+			goto l7
 		}
-		t12 := int64(load32(mem, uint64(uint32(v1))+140))
-		v5 = t12 << 8
+		t16 := int64(mem[uint32(v3)])
+		v9 = t16
+		if v9 == 0 {
+			goto l7
+		}
+		t17 := int64(load32(mem, uint64(uint32(v1))+140))
+		v4 = t17 << 8
 		{
-			t13 := m._strlen(v4)
+			t18 := m._strlen(v3)
 			mem = m.memory
-			v6 = t13
-			if v6 == 0 {
-				goto l7
-			}
-			v5 = (v5 | v10) * i64(0x100000001b3)
-			v7 = i32(1)
-			if v6 == i32(1) {
-				goto l7
-			}
-			v1 = v6 + i32(-1)
-			v9 = v1 & i32(3)
-			if uint32(v6+i32(-2)) < uint32(i32(3)) {
+			v5 = t18
+			if v5 == 0 {
 				goto l8
 			}
+			v4 = (v4 | v9) * i64(0x100000001b3)
+			v6 = i32(1)
+			if v5 == i32(1) {
+				goto l8
+			}
+			v1 = v5 + i32(-1)
+			v8 = v1 & i32(3)
+			if uint32(v5+i32(-2)) < uint32(i32(3)) {
+				goto l9
+			}
 			v1 = v1 & i32(-4)
-			v7 = i32(0)
-		l9:
-			{
-				t14 := v5
-				v6 = v4 + v7
-				t15 := int64(mem[uint32(v6+i32(1))])
-				t16 := int64(mem[uint32(v6+i32(2))])
-				t17 := int64(mem[uint32(v6+i32(3))])
-				t18 := int64(mem[uint32(v6+i32(4))])
-				v5 = ((((t14^t15)*i64(0x100000001b3)^t16)*i64(0x100000001b3)^t17)*i64(0x100000001b3) ^ t18) * i64(0x100000001b3)
-				t19 := v1
-				v7 = v7 + i32(4)
-				if t19 != v7 {
-					goto l9
-				}
-			}
-			v7 = v7 + i32(1)
-		l8:
-			if v9 == 0 {
-				goto l7
-			}
-			v6 = v4 + v7
+			v6 = i32(0)
 		l10:
 			{
-				t20 := int64(mem[uint32(v6)])
-				v5 = (v5 ^ t20) * i64(0x100000001b3)
-				v6 = v6 + i32(1)
-				v9 = v9 + i32(-1)
-				if v9 != 0 {
+				t19 := v4
+				v5 = v3 + v6
+				t20 := int64(mem[uint32(v5+i32(1))])
+				t21 := int64(mem[uint32(v5+i32(2))])
+				t22 := int64(mem[uint32(v5+i32(3))])
+				t23 := int64(mem[uint32(v5+i32(4))])
+				v4 = ((((t19^t20)*i64(0x100000001b3)^t21)*i64(0x100000001b3)^t22)*i64(0x100000001b3) ^ t23) * i64(0x100000001b3)
+				t24 := v1
+				v6 = v6 + i32(4)
+				if t24 != v6 {
 					goto l10
 				}
 			}
+			v6 = v6 + i32(1)
+		l9:
+			if v8 == 0 {
+				goto l8
+			}
+			v5 = v3 + v6
+		l11:
+			{
+				t25 := int64(mem[uint32(v5)])
+				v4 = (v4 ^ t25) * i64(0x100000001b3)
+				v5 = v5 + i32(1)
+				v8 = v8 + i32(-1)
+				if v8 != 0 {
+					goto l11
+				}
+			}
 		}
-	l7:
-		v2 = int64(uint64(v5)>>32) ^ v5
+	l8:
+		v4 = int64(uint64(v4)>>32) ^ v4
 	}
-l6:
-	store64(mem, uint32(v0+i32(1496)), uint64(v2))
+l7:
+	store64(mem, uint32(v0+i32(1496)), uint64(v4))
 	{
-		t21 := int32(load32(mem, uint32(v0)))
-		v4 = t21
-		t22 := int32(load32(mem, uint64(uint32(v4))+64))
-		v9 = t22
-		if v9 == 0 {
+		t26 := int32(load32(mem, uint32(v0)))
+		v1 = t26
+		t27 := int32(load32(mem, uint64(uint32(v1))+64))
+		v8 = t27
+		if v8 == 0 {
 			return
 		}
-		if v3 == 0 {
+		if v2 == 0 {
 			return
 		}
-		t23 := int32(load32(mem, uint64(uint32(v4))+60))
-		v6 = t23
-		v7 = i32(0)
-	l13:
+		t28 := int32(load32(mem, uint64(uint32(v1))+60))
+		v5 = t28 + i32(1436)
+		v6 = i32(0)
+	l15:
 		{
 			{
-				if v6 == v0 {
-					goto l12
+				if v5+i32(-1436) == v0 {
+					goto l13
 				}
-				t24 := int32(mem[uint32(v6+i32(136))])
-				if t24 != 0 {
-					goto l12
+				t29 := int32(mem[uint32(v5+i32(-1300))])
+				if t29 != 0 {
+					goto l13
 				}
-				t25 := int64(load64(mem, uint32(v6+i32(1488))))
-				if t25 != v3 {
-					goto l12
+				{
+					t30 := int64(load64(mem, uint32(v5+i32(76))))
+					if t30 == v2 {
+						goto l14
+					}
+					t31 := int64(load64(mem, uint32(v5+i32(84))))
+					if t31 == v2 {
+						goto l14
+					}
+					t32 := int64(load64(mem, uint32(v5+i32(92))))
+					if t32 == v2 {
+						goto l14
+					}
+					t33 := int64(load64(mem, uint32(v5+i32(100))))
+					if t33 == v2 {
+						goto l14
+					}
+					t34 := int64(load64(mem, uint32(v5+i32(52))))
+					if t34 != v2 {
+						goto l13
+					}
 				}
-				t26 := int32(mem[uint32(v6+i32(1436))])
-				t27 := int32(mem[uint64(uint32(v0))+1436])
-				if t26 != t27 {
-					goto l12
+			l14:
+				t35 := int32(mem[uint32(v5)])
+				t36 := int32(mem[uint64(uint32(v0))+1436])
+				if t35 != t36 {
+					goto l13
 				}
-				t28 := int32(load32(mem, uint32(v6+i32(4))))
-				t29 := int32(load32(mem, uint64(uint32(v0))+4))
-				t30 := i32_shl(i32(1), t28)
-				v8 = i32_shl(i32(1), t29)
-				v1 = t30 | v8
-				t31 := int32(load32(mem, uint64(uint32(v4))+72))
-				if v1&t31 == v1 {
-					goto l12
+				t37 := int32(load32(mem, uint32(v5+i32(-1432))))
+				t38 := int32(load32(mem, uint64(uint32(v0))+4))
+				t39 := i32_shl(i32(1), t37)
+				v7 = i32_shl(i32(1), t38)
+				v3 = t39 | v7
+				t40 := int32(load32(mem, uint64(uint32(v1))+72))
+				if v3&t40 == v3 {
+					goto l13
 				}
-				t32 := int32(load32(mem, uint64(uint32(v4))+76))
-				if t32&v1 == v1 {
-					goto l12
+				t41 := int32(load32(mem, uint64(uint32(v1))+76))
+				if t41&v3 == v3 {
+					goto l13
 				}
-				t33 := int32(load32(mem, uint64(uint32(v0))+1508))
-				store32(mem, uint64(uint32(v0))+1508, uint32(t33|i32_shl(i32(1), v7)))
-				v1 = v6 + i32(1508)
-				t34 := int32(load32(mem, uint32(v1)))
-				store32(mem, uint32(v1), uint32(t34|v8))
+				t42 := int32(load32(mem, uint64(uint32(v0))+1508))
+				store32(mem, uint64(uint32(v0))+1508, uint32(t42|i32_shl(i32(1), v6)))
+				v3 = v5 + i32(72)
+				t43 := int32(load32(mem, uint32(v3)))
+				store32(mem, uint32(v3), uint32(t43|v7))
 			}
-		l12:
-			v6 = v6 + i32(1528)
-			t35 := v9
-			v7 = v7 + i32(1)
-			if t35 != v7 {
-				goto l13
+		l13:
+			v5 = v5 + i32(1560)
+			t44 := v8
+			v6 = v6 + i32(1)
+			if t44 != v6 {
+				goto l15
 			}
 		}
 	}
+}
+func (m *Module) _rlk_overlap_may_have_twin(v0 int32) int32 {
+	var v1, v2, v3, v4, v5, v6 int32
+	mem := m.memory
+	{
+		{
+			t0 := int32(load32(mem, uint32(v0)))
+			v1 = t0
+			t1 := int32(load32(mem, uint64(uint32(v1))+64))
+			v2 = t1
+			if v2 != 0 {
+				goto l0
+			}
+			v3 = i32(0)
+			goto l1
+		}
+	l0:
+		t2 := int32(load32(mem, uint64(uint32(v1))+60))
+		v4 = t2
+		v5 = i32(0)
+		v3 = i32(1)
+	l3:
+		{
+			{
+				if v4 == v0 {
+					goto l2
+				}
+				t3 := int32(mem[uint32(v4+i32(136))])
+				if t3 != 0 {
+					goto l2
+				}
+				t4 := int64(load64(mem, uint32(v4+i32(336))))
+				if t4 == 0 {
+					goto l2
+				}
+				t5 := int32(load32(mem, uint64(uint32(v0))+1508))
+				if i32_shr_u(t5, v5)&i32(1) != 0 {
+					goto l2
+				}
+				t6 := int32(mem[uint32(v4+i32(1436))])
+				t7 := int32(mem[uint64(uint32(v0))+1436])
+				if t6 != t7 {
+					goto l2
+				}
+				t8 := int32(load32(mem, uint32(v4+i32(4))))
+				t9 := int32(load32(mem, uint64(uint32(v0))+4))
+				v6 = i32_shl(i32(1), t8) | i32_shl(i32(1), t9)
+				t10 := int32(load32(mem, uint64(uint32(v1))+72))
+				if v6&t10 == v6 {
+					goto l2
+				}
+				t11 := int32(load32(mem, uint64(uint32(v1))+76))
+				if t11&v6 != v6 {
+					goto l1
+				}
+			}
+		l2:
+			v4 = v4 + i32(1560)
+			v5 = v5 + i32(1)
+			var p12 int32
+			if uint32(v5) < uint32(v2) {
+				p12 = 1
+			}
+			v3 = p12
+			if v2 != v5 {
+				goto l3
+			}
+		}
+	}
+l1:
+	return v3 & i32(1)
 }
 func (m *Module) _rlk_overlap_note_departure(v0, v1 int32, v2 int64) {
 	var v3 int32
@@ -42048,23 +42210,23 @@ func (m *Module) _rlk_overlap_note_departure(v0, v1 int32, v2 int64) {
 	var v5 int32
 	var v6, v7 int64
 	mem := m.memory
-	t0 := int32(load32(mem, uint32(v0+i32(1508))))
+	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
-	t1 := int64(load64(mem, uint64(uint32(v0))+1488))
+	t1 := int64(load32(mem, uint32(v3+i32(12))))
 	v4 = t1
-	t2 := int32(load32(mem, uint32(v0)))
+	t2 := int32(load32(mem, uint32(v0+i32(1508))))
 	v5 = t2
-	t3 := int32(load32(mem, uint64(uint32(v0))+4))
-	v0 = v5 + t3*i32(24)
-	store32(mem, uint32(v0+i32(580)), uint32(v1))
-	store32(mem, uint32(v0+i32(576)), uint32(v3))
-	t4 := int64(load32(mem, uint32(v5+i32(12))))
-	v6 = t4
-	t5 := int64(load32(mem, uint64(uint32(v5))+8))
+	t3 := int64(load64(mem, uint64(uint32(v0))+1488))
+	v6 = t3
+	t4 := int32(load32(mem, uint64(uint32(v0))+4))
+	v0 = v3 + t4*i32(24)
+	store32(mem, uint32(v0+i32(588)), uint32(v1))
+	t5 := int64(load32(mem, uint64(uint32(v3))+8))
 	v7 = t5
-	store64(mem, uint32(v0+i32(560)), uint64(v4))
-	t6 := int64(uint64(v6*v7+i64(999)) / uint64(i64(1000)))
-	t7 := v0 + i32(568)
+	store32(mem, uint32(v0+i32(584)), uint32(v5))
+	store64(mem, uint32(v0+i32(568)), uint64(v6))
+	t6 := int64(uint64(v4*v7+i64(999)) / uint64(i64(1000)))
+	t7 := v0 + i32(576)
 	v7 = v7*i64(1000) + t6 + v2 + i64(2000)
 	p8 := v7
 	if uint64(v7) < uint64(v2) {
@@ -42082,7 +42244,7 @@ func (m *Module) _rlk_overlap_meets_departed(v0 int32) int32 {
 		v1 = t0
 		t1 := int32(load32(mem, uint64(uint32(v1))+64))
 		if t1 != 0 {
-			v2 = i32(580)
+			v2 = i32(588)
 			v3 = i32(0)
 		l4:
 			{
@@ -42157,8 +42319,8 @@ func (m *Module) _rlk_overlap_forget(v0 int32) {
 		if v2 == i32(1) {
 			goto l1
 		}
-		v0 = v1 + i32(600)
-		v7 = v5 + i32(3036)
+		v0 = v1 + i32(608)
+		v7 = v5 + i32(3068)
 		v8 = v2 & i32(-2)
 		v6 = i32(0)
 	l2:
@@ -42167,14 +42329,14 @@ func (m *Module) _rlk_overlap_forget(v0 int32) {
 			store32(mem, uint32(v7), uint32(t4&v4))
 			t5 := int32(load32(mem, uint32(v0)))
 			store32(mem, uint32(v0), uint32(t5&v4))
-			v2 = v7 + i32(-1528)
+			v2 = v7 + i32(-1560)
 			t6 := int32(load32(mem, uint32(v2)))
 			store32(mem, uint32(v2), uint32(t6&v4))
 			v2 = v0 + i32(-24)
 			t7 := int32(load32(mem, uint32(v2)))
 			store32(mem, uint32(v2), uint32(t7&v4))
 			v0 = v0 + i32(48)
-			v7 = v7 + i32(3056)
+			v7 = v7 + i32(3120)
 			t8 := v8
 			v6 = v6 + i32(2)
 			if t8 != v6 {
@@ -42185,10 +42347,10 @@ func (m *Module) _rlk_overlap_forget(v0 int32) {
 		if v3 == 0 {
 			return
 		}
-		v0 = v5 + v6*i32(1528) + i32(1508)
+		v0 = v5 + v6*i32(1560) + i32(1508)
 		t9 := int32(load32(mem, uint32(v0)))
 		store32(mem, uint32(v0), uint32(t9&v4))
-		v0 = v1 + v6*i32(24) + i32(576)
+		v0 = v1 + v6*i32(24) + i32(584)
 		t10 := int32(load32(mem, uint32(v0)))
 		store32(mem, uint32(v0), uint32(t10&v4))
 	}
@@ -42219,7 +42381,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		l17:
 			{
 				{
-					v8 = v5 + v6*i32(1528)
+					v8 = v5 + v6*i32(1560)
 					t4 := int32(load32(mem, uint64(uint32(v8))+1432))
 					v9 = t4
 					if v9 == 0 {
@@ -43126,7 +43288,7 @@ func (m *Module) _rlk_reconnect_soon(v0 int32) {
 			v2 = t9
 		}
 	l1:
-		v4 = v4 + i32(1528)
+		v4 = v4 + i32(1560)
 		v5 = v5 + i32(1)
 		if uint32(v5) < uint32(v2) {
 			goto l2
@@ -43158,13 +43320,13 @@ func (m *Module) _rlk_reconnect_if_needed(v0 int32) {
 		v2 = i32(0)
 		goto l3
 	l2:
-		v5 = v4 + i32(3064)
+		v5 = v4 + i32(3128)
 		v6 = v1 & i32(-4)
 		v1 = i32(0)
 		v2 = i32(0)
 	l4:
 		{
-			t2 := int32(load32(mem, uint32(v5+i32(1528))))
+			t2 := int32(load32(mem, uint32(v5+i32(1560))))
 			var p3 int32
 			if t2 == i32(2) {
 				p3 = 1
@@ -43175,20 +43337,20 @@ func (m *Module) _rlk_reconnect_if_needed(v0 int32) {
 			if t4 == i32(2) {
 				p6 = 1
 			}
-			t7 := int32(load32(mem, uint32(v5+i32(-1528))))
+			t7 := int32(load32(mem, uint32(v5+i32(-1560))))
 			t8 := i32_shl(p6, v1+i32(2))
 			var p9 int32
 			if t7 == i32(2) {
 				p9 = 1
 			}
-			t10 := int32(load32(mem, uint32(v5+i32(-3056))))
+			t10 := int32(load32(mem, uint32(v5+i32(-3120))))
 			t11 := i32_shl(p9, v1+i32(1))
 			var p12 int32
 			if t10 == i32(2) {
 				p12 = 1
 			}
 			v2 = t5 | (t8 | (t11 | (i32_shl(p12, v1) | v2)))
-			v5 = v5 + i32(6112)
+			v5 = v5 + i32(6240)
 			v1 = v1 + i32(4)
 			if v1 != v6 {
 				goto l4
@@ -43198,7 +43360,7 @@ func (m *Module) _rlk_reconnect_if_needed(v0 int32) {
 		if v3 == 0 {
 			goto l1
 		}
-		v5 = v4 + v1*i32(1528) + i32(8)
+		v5 = v4 + v1*i32(1560) + i32(8)
 	l5:
 		{
 			t13 := int32(load32(mem, uint32(v5)))
@@ -43207,7 +43369,7 @@ func (m *Module) _rlk_reconnect_if_needed(v0 int32) {
 				p14 = 1
 			}
 			v2 = i32_shl(p14, v1) | v2
-			v5 = v5 + i32(1528)
+			v5 = v5 + i32(1560)
 			v1 = v1 + i32(1)
 			v3 = v3 + i32(-1)
 			if v3 != 0 {
@@ -43273,7 +43435,7 @@ l1:
 			v5 = t26
 		}
 	l8:
-		v1 = v1 + i32(1528)
+		v1 = v1 + i32(1560)
 		v2 = v2 + i32(1)
 		if uint32(v2) < uint32(v5) {
 			goto l9
@@ -43301,7 +43463,7 @@ l1:
 			v5 = t30
 		}
 	l10:
-		v1 = v1 + i32(1528)
+		v1 = v1 + i32(1560)
 		v2 = v2 + i32(1)
 		if uint32(v2) < uint32(v5) {
 			goto l11
@@ -44519,7 +44681,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 			v3 = i32(0)
 			{
 				t1 := int32(load32(mem, uint64(uint32(v0))+60))
-				v4 = t1 + v2*i32(1528)
+				v4 = t1 + v2*i32(1560)
 				t2 := int32(load32(mem, uint32(v4)))
 				v5 = t2
 				t3 := int32(load32(mem, uint64(uint32(v5))+64))
@@ -44568,7 +44730,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 						}
 					}
 				l2:
-					v3 = v3 + i32(1528)
+					v3 = v3 + i32(1560)
 					t15 := v6
 					v9 = v9 + i32(1)
 					if t15 != v9 {
@@ -44579,7 +44741,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 			}
 		l1:
 			{
-				t16 := int32(load32(mem, uint64(uint32(v4))+1512))
+				t16 := int32(load32(mem, uint64(uint32(v4))+1544))
 				v9 = t16
 				if v9 == 0 {
 					goto l4
@@ -44588,7 +44750,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 					goto l4
 				}
 				store64(mem, uint64(uint32(v5))+288, uint64(v1))
-				store64(mem, uint32(v4+i32(1520)), uint64(v1))
+				store64(mem, uint32(v4+i32(1552)), uint64(v1))
 				t17 := int32(load32(mem, uint64(uint32(v4))+1432))
 				if t17 != 0 {
 					goto l4
@@ -44606,7 +44768,7 @@ func (m *Module) _rlk_stand_ins_update(v0 int32, v1 int64) {
 				mem = m.memory
 			}
 		l4:
-			v9 = v4 + i32(1512)
+			v9 = v4 + i32(1544)
 			{
 				if v3 == 0 {
 					goto l5
@@ -44713,14 +44875,14 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 			if v3 == i32(1) {
 				goto l2
 			}
-			v1 = v5 + i32(1664)
+			v1 = v5 + i32(1696)
 			v7 = v3 & i32(-2)
 			v6 = i32(0)
 			v3 = i32(168)
 		l5:
 			{
 				{
-					t16 := int32(mem[uint32(v1+i32(-1528))])
+					t16 := int32(mem[uint32(v1+i32(-1560))])
 					if t16 != 0 {
 						goto l3
 					}
@@ -44738,7 +44900,7 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 				}
 			l4:
 				v3 = v3 + i32(48)
-				v1 = v1 + i32(3056)
+				v1 = v1 + i32(3120)
 				t20 := v7
 				v6 = v6 + i32(2)
 				if t20 != v6 {
@@ -44749,7 +44911,7 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 			if v4 == 0 {
 				goto l1
 			}
-			t21 := int32(mem[uint64(uint32(v5+v6*i32(1528)))+136])
+			t21 := int32(mem[uint64(uint32(v5+v6*i32(1560)))+136])
 			if t21 != 0 {
 				goto l1
 			}
@@ -47052,7 +47214,7 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(64)))
 }
-func (m *Module) fn468(v0 int32, v1 int64) {
+func (m *Module) fn469(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	var v5 int64
 	t0 := m.___stack_pointer
@@ -47296,7 +47458,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn470(v0 int32, v1 int64) {
+func (m *Module) fn471(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -47392,7 +47554,7 @@ l6:
 	}
 l2:
 	v0 = v0 + i32(288)
-	v3 = v3 + i32(1528)
+	v3 = v3 + i32(1560)
 	v7 = v7 + i32(1)
 	if uint32(v7) < uint32(v5) {
 		goto l6
@@ -47534,7 +47696,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn473(v0, v1, v2 int32) {
+func (m *Module) fn474(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -47554,7 +47716,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn474(v0, v1, v2, v3 int32) {
+func (m *Module) fn475(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -47807,7 +47969,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(68)))
 }
-func (m *Module) fn476(v0 int32, v1 int64) {
+func (m *Module) fn477(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8 int64
 	mem := m.memory
@@ -47907,7 +48069,7 @@ func (m *Module) fn476(v0 int32, v1 int64) {
 					t30 := m._rlk_attempt_owed_part(t28+v2, t29, i32(0), i32(0))
 					mem = m.memory
 					v7 = i32_shl(t30, v3) | v7
-					v2 = v2 + i32(1528)
+					v2 = v2 + i32(1560)
 					v3 = v3 + i32(1)
 					t31 := int32(load32(mem, uint64(uint32(v4))+64))
 					if uint32(v3) < uint32(t31) {
@@ -48124,7 +48286,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 												l8:
 													t25 := int32(load32(mem, uint64(uint32(v2))+36))
 													t26 := int32(load32(mem, uint64(uint32(t25))+60))
-													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1528)))+56))
+													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1560)))+56))
 													t28 := int32(load32(mem, uint32(v2)))
 													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(432))))
 													var p30 int32
@@ -48193,7 +48355,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										l10:
 											v16 = int64(uint64(v16)>>32) ^ v16
 											t42 := int32(load32(mem, uint64(uint32(v15))+60))
-											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1528)))+56))
+											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1560)))+56))
 											v19 = t43
 											{
 												v15 = i32_shl(i32(1), v1)
@@ -48408,7 +48570,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 												}
 											}
 										l27:
-											v1 = v1 + i32(1528)
+											v1 = v1 + i32(1560)
 											v8 = v8 + i32(1)
 											var p87 int32
 											if uint32(v8) < uint32(v13) {
@@ -49316,7 +49478,7 @@ l3:
 	t13 := int32(load32(mem, uint64(uint32(v3))+208))
 	t14 := int32(load32(mem, uint64(uint32(t13))+60))
 	t15 := int32(load32(mem, uint64(uint32(v2))+36))
-	t16 := m._rlk_attempt_owed_part(t14+v1*i32(1528), t15, v0+v1*i32(288)+i32(160), v4)
+	t16 := m._rlk_attempt_owed_part(t14+v1*i32(1560), t15, v0+v1*i32(288)+i32(160), v4)
 	return t16
 }
 func (m *Module) _seek_rival(v0, v1 int32) int32 {
@@ -49461,7 +49623,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 						}
 					}
 				l8:
-					v10 = v10 + i32(1528)
+					v10 = v10 + i32(1560)
 					v8 = v8 + i32(1)
 					var p24 int32
 					if uint32(v8) < uint32(v11) {
@@ -49839,7 +50001,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		l4:
 			return v2
 		}
-		t1 := int32(load32(mem, uint64(uint32(v0))+1512))
+		t1 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t2 := int64(load64(mem, uint32(t1+i32(1440))))
 		p3 := i32(72144)
 		if uint64(t2) > uint64(v3) {
@@ -50405,7 +50567,7 @@ func (m *Module) _rlk_votes_is_excluded(v0, v1 int32) int32 {
 			{
 				t1 := int32(load32(mem, uint64(uint32(v0))+208))
 				t2 := int32(load32(mem, uint64(uint32(t1))+60))
-				v1 = v1 * i32(1528)
+				v1 = v1 * i32(1560)
 				t3 := int32(load32(mem, uint64(uint32(v0))+212))
 				t4 := int32(load32(mem, uint32(v0+i32(80))))
 				t5 := m._rlk_attempt_owed_part(t2+v1, t3, t4, v2)
@@ -50538,7 +50700,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 					t2 := int32(load32(mem, uint64(uint32(v3))+40))
 					v5 = t2
 					t3 := int32(load32(mem, uint64(uint32(v5))+60))
-					v6 = t3 + v1*i32(1528)
+					v6 = t3 + v1*i32(1560)
 					t4 := int64(load64(mem, uint64(uint32(v6))+56))
 					if t4 == 0 {
 						goto l1
@@ -50570,7 +50732,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 					}
 					t13 := int32(load32(mem, uint64(uint32(v3))+40))
 					t14 := int32(load32(mem, uint64(uint32(t13))+60))
-					t15 := int64(load64(mem, uint32(t14+v1*i32(1528)+i32(1448))))
+					t15 := int64(load64(mem, uint32(t14+v1*i32(1560)+i32(1448))))
 					t16 := v3
 					t17 := v1
 					v8 = t15
@@ -50595,7 +50757,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 			t22 := int32(load32(mem, uint64(uint32(v5))+60))
 			v9 = t22
 			t23 := v9
-			v6 = v1 * i32(1528)
+			v6 = v1 * i32(1560)
 			v10 = t23 + v6
 			t24 := int32(load32(mem, uint64(uint32(v5))+4))
 			t25 := int32(load32(mem, uint32(v5)))
@@ -50612,7 +50774,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 				if t29 != i64(0) {
 					goto l5
 				}
-				t30 := int64(load64(mem, uint64(uint32(v9+v1*i32(1528)))+56))
+				t30 := int64(load64(mem, uint64(uint32(v9+v1*i32(1560)))+56))
 				t31 := int64(load64(mem, uint64(uint32(v0))+224))
 				v7 = t31
 				if uint64(t30) <= uint64(v7) {
@@ -50643,7 +50805,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 				if t40 != 0 {
 					goto l6
 				}
-				v5 = v9 + v1*i32(1528)
+				v5 = v9 + v1*i32(1560)
 				t41 := int64(load64(mem, uint64(uint32(v5))+56))
 				if uint64(t41) <= uint64(v8) {
 					goto l6
@@ -50723,7 +50885,7 @@ func (m *Module) _rlk_votes_note(v0, v1, v2, v3, v4 int32) {
 			}
 			t1 := int32(load32(mem, uint64(uint32(v0))+208))
 			t2 := int32(load32(mem, uint64(uint32(t1))+60))
-			t3 := int32(load32(mem, uint64(uint32(t2+v1*i32(1528)))+296))
+			t3 := int32(load32(mem, uint64(uint32(t2+v1*i32(1560)))+296))
 			store32(mem, uint32(v0+v1<<4+i32(284)), uint32(t3))
 		}
 	}
@@ -50757,13 +50919,13 @@ l1:
 		v5 = i32(0)
 		goto l6
 	l5:
-		v4 = v8 + i32(3096)
+		v4 = v8 + i32(3160)
 		v10 = v3 & i32(-4)
 		v3 = i32(0)
 		v5 = i32(0)
 	l7:
 		{
-			t9 := int64(load64(mem, uint32(v4+i32(1528))))
+			t9 := int64(load64(mem, uint32(v4+i32(1560))))
 			var p10 int32
 			if uint64(t9) >= uint64(v7) {
 				p10 = 1
@@ -50774,20 +50936,20 @@ l1:
 			if uint64(t11) >= uint64(v7) {
 				p13 = 1
 			}
-			t14 := int64(load64(mem, uint32(v4+i32(-1528))))
+			t14 := int64(load64(mem, uint32(v4+i32(-1560))))
 			t15 := i32_shl(p13, v3+i32(2))
 			var p16 int32
 			if uint64(t14) >= uint64(v7) {
 				p16 = 1
 			}
-			t17 := int64(load64(mem, uint32(v4+i32(-3056))))
+			t17 := int64(load64(mem, uint32(v4+i32(-3120))))
 			t18 := i32_shl(p16, v3+i32(1))
 			var p19 int32
 			if uint64(t17) >= uint64(v7) {
 				p19 = 1
 			}
 			v5 = t12 | (t15 | (t18 | (i32_shl(p19, v3) | v5)))
-			v4 = v4 + i32(6112)
+			v4 = v4 + i32(6240)
 			v3 = v3 + i32(4)
 			if v3 != v10 {
 				goto l7
@@ -50797,7 +50959,7 @@ l1:
 		if v9 == 0 {
 			goto l4
 		}
-		v4 = v8 + v3*i32(1528) + i32(40)
+		v4 = v8 + v3*i32(1560) + i32(40)
 	l8:
 		{
 			t20 := int64(load64(mem, uint32(v4)))
@@ -50806,7 +50968,7 @@ l1:
 				p21 = 1
 			}
 			v5 = i32_shl(p21, v3) | v5
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v3 = v3 + i32(1)
 			v9 = v9 + i32(-1)
 			if v9 != 0 {
@@ -50822,7 +50984,7 @@ l1:
 		v4 = v0 + i32(252)
 		t24 := int32(load32(mem, uint32(v4)))
 		store32(mem, uint32(v4), uint32(t24|v3&v5))
-		t25 := int64(load64(mem, uint32(v8+v1*i32(1528)+i32(1520))))
+		t25 := int64(load64(mem, uint32(v8+v1*i32(1560)+i32(1552))))
 		p26 := i32(2)
 		if uint64(t25) < uint64(v7) {
 			p26 = v2
@@ -50884,7 +51046,7 @@ l2:
 				v5 = p42
 			}
 		l11:
-			v3 = v3 + i32(1528)
+			v3 = v3 + i32(1560)
 			v9 = v9 & (i32_shl(v5, v4) ^ i32(-1))
 			t43 := v10
 			v4 = v4 + i32(1)
@@ -50974,7 +51136,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn503(v0+i32(224), v3)
+						t60 := m.fn504(v0+i32(224), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -51019,7 +51181,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn503(v0+i32(224), v3)
+					t68 := m.fn504(v0+i32(224), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -51059,7 +51221,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn503(v0+i32(224), v3)
+			t75 := m.fn504(v0+i32(224), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -51071,7 +51233,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn503(v0, v1 int32) int32 {
+func (m *Module) fn504(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -51165,7 +51327,7 @@ func (m *Module) _rlk_votes_note_failure(v0, v1, v2, v3 int32) {
 		t4 := int32(load32(mem, uint32(t3)))
 		t5 := m.t0[uint(t4)].(func(int32) int64)(t2)
 		mem = m.memory
-		t6 := v5 + v1*i32(1528)
+		t6 := v5 + v1*i32(1560)
 		v7 = t5
 		t7 := m._rlk_early_from_us(t6, v7)
 		mem = m.memory
@@ -51185,7 +51347,7 @@ func (m *Module) _rlk_votes_note_failure(v0, v1, v2, v3 int32) {
 		v6 = i32(7)
 		goto l2
 	case 3:
-		t12 := int32(mem[uint64(uint32(v5+v1*i32(1528)))+13])
+		t12 := int32(mem[uint64(uint32(v5+v1*i32(1560)))+13])
 		p13 := i32(6)
 		if t12 != 0 {
 			p13 = i32(5)
@@ -51222,7 +51384,7 @@ func (m *Module) _rlk_votes_note_refusal(v0, v1, v2, v3 int32) {
 		t1 := int32(load32(mem, uint64(uint32(v5))+40))
 		v6 = t1
 		t2 := int32(load32(mem, uint64(uint32(v6))+60))
-		v7 = t2 + v1*i32(1528)
+		v7 = t2 + v1*i32(1560)
 		t3 := int64(load64(mem, uint64(uint32(v7))+56))
 		if t3 == 0 {
 			goto l0
@@ -51255,7 +51417,7 @@ func (m *Module) _rlk_votes_note_refusal(v0, v1, v2, v3 int32) {
 		}
 		t12 := int32(load32(mem, uint64(uint32(v5))+40))
 		t13 := int32(load32(mem, uint64(uint32(t12))+60))
-		t14 := int64(load64(mem, uint32(t13+v1*i32(1528)+i32(1448))))
+		t14 := int64(load64(mem, uint32(t13+v1*i32(1560)+i32(1448))))
 		t15 := v5
 		t16 := v1
 		v9 = t14
@@ -51285,7 +51447,7 @@ func (m *Module) _rlk_votes_note_ours(v0, v1, v2, v3 int32) {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+208))
 		t2 := int32(load32(mem, uint64(uint32(t1))+60))
-		v5 = t2 + v1*i32(1528)
+		v5 = t2 + v1*i32(1560)
 		t3 := int64(load64(mem, uint64(uint32(v5))+32))
 		t4 := int64(load64(mem, uint64(uint32(v0))+224))
 		if uint64(t3) < uint64(t4) {
@@ -51301,7 +51463,7 @@ func (m *Module) _rlk_votes_note_ours(v0, v1, v2, v3 int32) {
 			}
 			t8 := int32(load32(mem, uint64(uint32(v0))+208))
 			t9 := int32(load32(mem, uint64(uint32(t8))+60))
-			t10 := m._rlk_overlap_meets_departed(t9 + v1*i32(1528))
+			t10 := m._rlk_overlap_meets_departed(t9 + v1*i32(1560))
 			mem = m.memory
 			if t10 == 0 {
 				goto l0
@@ -51349,7 +51511,7 @@ l3:
 	t20 := int32(load32(mem, uint32(t19)))
 	t21 := m.t0[uint(t20)].(func(int32) int64)(t18)
 	mem = m.memory
-	t22 := t17 + v1*i32(1528)
+	t22 := t17 + v1*i32(1560)
 	v6 = t21
 	t23 := m._rlk_early_from_us(t22, v6)
 	mem = m.memory
@@ -51482,7 +51644,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn503(v0+i32(224), v5)
+			t24 := m.fn504(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -52348,7 +52510,7 @@ func (m *Module) _rlk_votes_explain_node(v0, v1, v2 int32) {
 				mem = m.memory
 				v4 = t5
 				{
-					v2 = v3 + v1*i32(1528)
+					v2 = v3 + v1*i32(1560)
 					t6 := int32(load32(mem, uint64(uint32(v2))+8))
 					if t6 == i32(2) {
 						goto l1
@@ -52386,7 +52548,7 @@ func (m *Module) _rlk_votes_explain_node(v0, v1, v2 int32) {
 				t14 := int32(load32(mem, uint32(t13)))
 				t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
 				mem = m.memory
-				t16 := v5 + v1*i32(1528)
+				t16 := v5 + v1*i32(1560)
 				v7 = t15
 				t17 := m._rlk_early_from_us(t16, v7)
 				mem = m.memory
@@ -52417,7 +52579,7 @@ func (m *Module) _rlk_votes_explain_node(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		t23 := int32(mem[uint64(uint32(v5+v1*i32(1528)))+13])
+		t23 := int32(mem[uint64(uint32(v5+v1*i32(1560)))+13])
 		p24 := i32(6)
 		if t23 != 0 {
 			p24 = i32(5)
@@ -52547,7 +52709,7 @@ func (m *Module) _rlk_votes_explain_outage(v0 int32) {
 				mem[uint32(v5)] = byte(v4)
 			}
 		l3:
-			v2 = v2 + i32(1528)
+			v2 = v2 + i32(1560)
 			v5 = v5 + i32(16)
 			v7 = v7 + i32(1)
 			t30 := int32(load32(mem, uint64(uint32(v0))+208))
@@ -52748,7 +52910,7 @@ l0:
 				mem = m.memory
 			l2:
 				v6 = v6 + i32(24)
-				v5 = v5 + i32(1528)
+				v5 = v5 + i32(1560)
 				v8 = v8 + i32(1)
 				t45 := int32(load32(mem, uint64(uint32(v0))+208))
 				t46 := v8
@@ -52844,7 +53006,7 @@ l0:
 				v8 = t13
 			}
 		l4:
-			v4 = v4 + i32(1528)
+			v4 = v4 + i32(1560)
 			v3 = v3 + i32(1)
 			t14 := int32(load32(mem, uint64(uint32(v8))+64))
 			if uint32(v3) < uint32(t14) {
@@ -55659,7 +55821,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 										}
 									}
 								l26:
-									t45 := int32(mem[uint64(uint32(v1))+70944])
+									t45 := int32(mem[uint64(uint32(v1))+71976])
 									if t45 == 0 {
 										goto l29
 									}
@@ -55691,7 +55853,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						}
 					}
 				l31:
-					t51 := int32(mem[uint64(uint32(v1))+70944])
+					t51 := int32(mem[uint64(uint32(v1))+71976])
 					p52 := i32(0)
 					if t51 != 0 {
 						p52 = i32(-10)
@@ -56105,8 +56267,8 @@ func (m *Module) _rlk_plain_register(v0 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint32(v0)))
 	v0 = t0
-	t1 := int32(load32(mem, uint64(uint32(v0))+66056))
-	store32(mem, uint64(uint32(v0))+66056, uint32(t1+i32(1)))
+	t1 := int32(load32(mem, uint64(uint32(v0))+67088))
+	store32(mem, uint64(uint32(v0))+67088, uint32(t1+i32(1)))
 }
 func (m *Module) _rlk_plain_free(v0 int32) {
 	var v1, v2, v3 int32
@@ -56140,11 +56302,11 @@ func (m *Module) _rlk_plain_free(v0 int32) {
 			}
 		}
 	l1:
-		t6 := int32(mem[uint32(v1+i32(70947))])
+		t6 := int32(mem[uint32(v1+i32(71979))])
 		if t6 != 0 {
 			goto l2
 		}
-		t7 := int32(mem[uint32(v1+i32(70945))])
+		t7 := int32(mem[uint32(v1+i32(71977))])
 		if t7 != 0 {
 			goto l2
 		}
@@ -56199,7 +56361,7 @@ func (m *Module) _tell(v0, v1, v2 int32) {
 		t5 := int32(load32(mem, uint32(v4)))
 		t6 := int32(load32(mem, uint64(uint32(v4))+28))
 		t7 := int32(load32(mem, uint64(uint32(v4))+32))
-		m._rlk_warn_of_max_hold(t5+i32(50504), t6, t7)
+		m._rlk_warn_of_max_hold(t5+i32(51536), t6, t7)
 		mem = m.memory
 	}
 l1:
@@ -56263,7 +56425,7 @@ l1:
 				}
 			}
 		l6:
-			t18 := int32(mem[uint64(uint32(v7))+70944])
+			t18 := int32(mem[uint64(uint32(v7))+71976])
 			p19 := i32(0)
 			if t18 != 0 {
 				p19 = i32(-10)
@@ -56338,7 +56500,7 @@ l1:
 			t27 := int32(int8(mem[uint64(uint32(v0))+172]))
 			v1 = t27
 			t28 := int32(load32(mem, uint32(v4)))
-			v2 = t28 + i32(70876)
+			v2 = t28 + i32(71908)
 			t29 := int32(mem[uint64(uint32(v0))+173])
 			store32(mem, uint32(v2), uint32(t29))
 			store32(mem, uint64(uint32(v3))+88, uint32(v1))
@@ -56414,7 +56576,7 @@ l1:
 				v5 = p37 << 3
 			}
 		l19:
-			v2 = v2 + i32(70876)
+			v2 = v2 + i32(71908)
 			store32(mem, uint32(v2), uint32(v5))
 			t39 := v4
 			t40 := v7
@@ -56444,7 +56606,7 @@ l1:
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn557(v0 int32) {
+func (m *Module) fn558(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -56487,8 +56649,8 @@ l1:
 	mem = m.memory
 	m._rlk_free(v2, v1)
 	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v2))+66056))
-	store32(mem, uint64(uint32(v2))+66056, uint32(t7+i32(-1)))
+	t7 := int32(load32(mem, uint64(uint32(v2))+67088))
+	store32(mem, uint64(uint32(v2))+67088, uint32(t7+i32(-1)))
 	m._rlk_client_gone(v2)
 }
 func (m *Module) _rlk_permit_why(v0, v1 int32) int32 {
@@ -68481,7 +68643,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn698(v0, v1 int32) {
+func (m *Module) fn699(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -68501,7 +68663,7 @@ func (m *Module) fn698(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn699(v0, v1 int32) {
+func (m *Module) fn700(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -68551,7 +68713,7 @@ func (m *Module) fn699(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn700(v0 int32) {
+func (m *Module) fn701(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -70936,7 +71098,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(368), v2)
 }
-func (m *Module) fn718(v0 int32, v1 int64) {
+func (m *Module) fn719(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -74464,7 +74626,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn755(v0, v1, v2 int32) {
+func (m *Module) fn756(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -74543,7 +74705,7 @@ func (m *Module) fn755(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn756(v0, v1, v2 int32) {
+func (m *Module) fn757(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -74594,7 +74756,7 @@ func (m *Module) fn756(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9272))))
 					if t11 != i64(0) {
-						t14 := m.fn757(v0, v3+i32(48))
+						t14 := m.fn758(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -74701,7 +74863,7 @@ func (m *Module) fn756(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn757(v0, v1 int32) int32 {
+func (m *Module) fn758(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -74880,7 +75042,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn757(v0, v3)
+				_ = m.fn758(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -75175,7 +75337,7 @@ l3:
 l2:
 	m.___stack_pointer = v2 + i32(1264)
 }
-func (m *Module) fn761(v0, v1, v2 int32) {
+func (m *Module) fn762(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -76319,10 +76481,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn777(v0, v1, v2, v3, v4+i32(8))
+	m.fn778(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn777(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn778(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -76667,7 +76829,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn777(v0, v1, v4, v5, v6+i32(8))
+	m.fn778(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -76703,7 +76865,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn777(v0, v1, v2, v6, v4+i32(8))
+	m.fn778(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -77644,7 +77806,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn799(v0, v1 int32) {
+func (m *Module) fn800(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -77704,7 +77866,7 @@ func (m *Module) fn799(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn800(v0, v1 int32) {
+func (m *Module) fn801(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -77767,7 +77929,7 @@ func (m *Module) fn800(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn801(v0 int32) {
+func (m *Module) fn802(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -78496,7 +78658,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(159)))
 }
-func (m *Module) fn806(v0 int32, v1 int64) {
+func (m *Module) fn807(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -83601,7 +83763,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p9 = i32(2)
 				}
-				m.fn846(t10, t11, p9, v2+i32(4))
+				m.fn847(t10, t11, p9, v2+i32(4))
 				mem = m.memory
 				if v4 == v3 {
 					goto l1
@@ -83676,7 +83838,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+2580, uint32(t7))
 	m._dial(v2)
 }
-func (m *Module) fn846(v0, v1, v2, v3 int32) {
+func (m *Module) fn847(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(208)
@@ -83895,7 +84057,7 @@ l0:
 	store32(mem, uint64(uint32(v2))+212, uint32(i32(0)))
 	m._redisAsyncFree(v2)
 }
-func (m *Module) fn850(v0, v1 int32) {
+func (m *Module) fn851(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -84036,7 +84198,7 @@ func (m *Module) fn850(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn851(v0, v1 int32) {
+func (m *Module) fn852(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -84166,7 +84328,7 @@ func (m *Module) fn851(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn852(v0 int32) {
+func (m *Module) fn853(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(224)
@@ -84296,7 +84458,7 @@ func (m *Module) fn852(v0 int32) {
 					p29 = v0
 				}
 				store32(mem, uint64(uint32(t30))+8, uint32(p29))
-				m.fn846(v2, i32(0), i32(3), v1+i32(4))
+				m.fn847(v2, i32(0), i32(3), v1+i32(4))
 				mem = m.memory
 			}
 		l11:
@@ -84332,7 +84494,7 @@ func (m *Module) fn852(v0 int32) {
 				if uint32(v0+i32(-5)) < uint32(i32(-3)) {
 					p37 = i32(2)
 				}
-				m.fn846(t38, t39, p37, v1+i32(212))
+				m.fn847(t38, t39, p37, v1+i32(212))
 				mem = m.memory
 				if v5 == v0 {
 					goto l0
@@ -84361,9 +84523,9 @@ l0:
 	m.___stack_pointer = v1 + i32(224)
 }
 func (m *Module) _on_long_reply(v0, v1, v2 int32) {
-	m.fn854(v0, v1, v2)
+	m.fn855(v0, v1, v2)
 }
-func (m *Module) fn854(v0, v1, v2 int32) {
+func (m *Module) fn855(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
@@ -84655,7 +84817,7 @@ func (m *Module) fn854(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t53 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn855(v2, t53+i32(8788))
+			m.fn856(v2, t53+i32(8788))
 			mem = m.memory
 			goto l0
 		default:
@@ -84664,7 +84826,7 @@ func (m *Module) fn854(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn855(v2, t55+i32(8788))
+			m.fn856(v2, t55+i32(8788))
 			mem = m.memory
 			m._close_connection(v2)
 			mem = m.memory
@@ -84689,7 +84851,7 @@ func (m *Module) fn854(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(512)
 }
-func (m *Module) fn855(v0, v1 int32) {
+func (m *Module) fn856(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -89808,7 +89970,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t10+i32(60824)), uint32(i32(171)))
+			store32(mem, uint32(t10+i32(61856)), uint32(i32(171)))
 			goto l1
 		}
 	l0:
@@ -89847,7 +90009,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			v0 = i32(0)
 			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t16+i32(60824)), uint32(i32(171)))
+			store32(mem, uint32(t16+i32(61856)), uint32(i32(171)))
 			goto l1
 		}
 	l2:
@@ -89874,7 +90036,7 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 				goto l4
 			}
 			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-			store32(mem, uint32(t24+i32(60824)), uint32(i32(171)))
+			store32(mem, uint32(t24+i32(61856)), uint32(i32(171)))
 		}
 	l4:
 		t25 := int32(load32(mem, uint64(uint32(v2))+268))
@@ -89925,7 +90087,7 @@ func (m *Module) _on_warning(v0, v1 int32) {
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82804))
-	t1 := int32(mem[uint32(t0+i32(60836))])
+	t1 := int32(mem[uint32(t0+i32(61868))])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(81780)
@@ -89957,7 +90119,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82804))
 	_ = m._redlock_client_close(t0, i32(172), i32(0))
 }
-func (m *Module) fn924(v0, v1, v2, v3 int32) {
+func (m *Module) fn925(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -89966,7 +90128,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(81776), t1)
 	return t2
 }
-func (m *Module) fn926(v0, v1, v2, v3 int32) {
+func (m *Module) fn927(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -90535,7 +90697,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn940(v0, v1, v2, v3 int32) {
+func (m *Module) fn941(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -90576,7 +90738,7 @@ func (m *Module) fn940(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn941(v0, v1, v2, v3 int32) {
+func (m *Module) fn942(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -90603,7 +90765,7 @@ func (m *Module) fn941(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn942(v0, v1, v2, v3 int32) {
+func (m *Module) fn943(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -90744,7 +90906,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn944(v0, v1, v2, v3 int32) {
+func (m *Module) fn945(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -90780,7 +90942,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn945(v0, v1, v2, v3 int32) {
+func (m *Module) fn946(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -90827,7 +90989,7 @@ func (m *Module) fn945(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn946(v0, v1, v2, v3 int32) {
+func (m *Module) fn947(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -92007,7 +92169,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(183))
 }
-func (m *Module) fn1003(v0 int32) {
+func (m *Module) fn1004(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -92413,7 +92575,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(81616))
 	}
 }
-func (m *Module) fn1034(v0 int32, v1 int64) {
+func (m *Module) fn1035(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -97162,7 +97324,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1078(v0 int32) {
+func fn1079(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -97178,7 +97340,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1078(v0)
+		fn1079(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -104816,7 +104978,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1121()
+									m.fn1122()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -105352,7 +105514,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1121() {
+func (m *Module) fn1122() {
 	_ = m._fputs(i32(69473), i32(81656))
 	_abort()
 	panic("unreachable")
@@ -107957,11 +108119,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1154(v0, v1 int32) int32 {
+func fn1155(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1154(v0, v1)
+	t0 := fn1155(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
