@@ -205,18 +205,24 @@ TEST(a_release_that_waited_for_a_new_node_spares_the_later_lease_of_its_twin)
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 }
 
-TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
+/* Alice reuses her token while its release waits for a new node, which is cut off for @cut_us. */
+static void hold_with_pending_release(uint64_t cut_us)
 {
 	struct sim_lock *lock;
 
 	scene_migration(GROUP, 0);
 	sim_run(10 * MS);
 	lock = scene_ours(alice);
-	sim_cut(alice, 1, 1500 * MS);
+	sim_cut(alice, 1, cut_us);
 	ck_assert(sim_move(alice, GROUP, PLAIN));
 	(void)sim_released(lock);
 	ck_assert_uint_eq(alice->nodes[1].debt_count, 1);
 	scene_holding(lock);
+}
+
+TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
+{
+	hold_with_pending_release(1500 * MS);
 	scene_depose();
 	sim_run(3 * S);
 	ck_assert_int_eq(alice->nodes[1].state, RLK_UP);
@@ -226,16 +232,7 @@ TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
 
 TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_restarted_server)
 {
-	struct sim_lock *lock;
-
-	scene_migration(GROUP, 0);
-	sim_run(10 * MS);
-	lock = scene_ours(alice);
-	sim_cut(alice, 1, 500 * MS);
-	ck_assert(sim_move(alice, GROUP, PLAIN));
-	(void)sim_released(lock);
-	ck_assert_uint_eq(alice->nodes[1].debt_count, 1);
-	scene_holding(lock);
+	hold_with_pending_release(500 * MS);
 	sim_cut(alice, 0, HOUR);
 	sim_group_stop(the_group, 0, SIM_KEEPS_ALL, false);
 	sim_group_start(the_group, 0);
