@@ -2,7 +2,7 @@
 #
 #   docker compose up -d      or docker-compose up -d, or ./dev cluster up
 #
-# docs/cluster.md explains the cluster and its tests. Every write is on disk before the server replies
+# docs/compose-cluster.md explains the cluster and its tests. Every write is on disk before the server replies
 # (appendfsync always), so a restarted server has forgotten nothing and votes again at once.
 # REDLOCK_REDIS_IMAGE selects any Redis or Valkey image; both provide redis-server.
 #

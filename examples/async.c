@@ -1,4 +1,4 @@
-/* async.c - runs a job under a lock on a libuv loop. docs/async.md explains it step by step.
+/* async.c - runs a job under a lock on a libuv loop. docs/async-api.md explains it.
  *
  *   cc async.c -o async $(pkg-config --cflags --libs redlock libuv)
  *   ./async redis://a redis://b redis://c

@@ -21,7 +21,7 @@ INTRODUCTION = """# C API reference
 
 This page describes every public function of libredlock, grouped by task. Each group begins with a
 table of its functions, followed by their full descriptions and the types that they use. If you are
-new to the library, read [the guide to the asynchronous API](async.md) first.
+new to the library, read [the guide to the asynchronous API](async-api.md) first.
 
 The same text is installed as manual pages, starting with `man libredlock`. The C++ wrapper is
 documented in [redlock.hpp](../include/redlock/redlock.hpp) and in `man redlock.hpp`.

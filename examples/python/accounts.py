@@ -7,7 +7,7 @@ You can run any number of workers on any number of machines, and only one at a t
 account. The exit status is 0 if this worker processed every account, and 1 if it skipped some.
 
 This is not a work queue, because another worker may process a finished account again. For jobs that
-must each be done once, see docs/which-lock.md.
+must each be done once, see docs/choosing-a-lock.md.
 """
 
 import sys

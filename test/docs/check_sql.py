@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The SQL of docs/which-lock.md does on a real PostgreSQL what the page says.
+"""The SQL of docs/choosing-a-lock.md does on a real PostgreSQL what the page says.
 
 usage: check_sql.py SOURCE_ROOT REDLOCK
 """
@@ -112,7 +112,7 @@ def main():
     if not (find_programs(pathlib.Path("/")) or find_programs(unpacked)) or not program():
         print("skipped: PostgreSQL or Redis is not installed")
         sys.exit(SKIP)
-    blocks = dict(BLOCK.findall((root / "docs/which-lock.md").read_text(encoding="utf-8")))
+    blocks = dict(BLOCK.findall((root / "docs/choosing-a-lock.md").read_text(encoding="utf-8")))
     for name in [name for name in os.environ if name.startswith("PG")]:
         del os.environ[name]  # The databases of this machine are not for tests.
     # TMPDIR may be closed to the user of the database.
