@@ -33,13 +33,13 @@ A server that restarts may lose locks that are still held, and could then grant
 them a second time. The _restart guard_ prevents this by withholding the vote of
 a new or restarted server until those locks have expired. This _startup delay_
 begins when the first client connects, and lasts for the maximum TTL plus an
-allowance for clock drift, which is 61 seconds by default. It does not apply
-after the restart of a server that writes every change to disk.
+allowance for clock drift, which is 61 seconds by default. It returns after each
+failover, and after each restart unless the server writes every change to disk.
 
 A server that has already been running for that long, and shows no sign of data
-loss, votes _early_ instead of waiting. Until its guard expires, acquiring or
-renewing a lock then requires all servers rather than a majority. If there is
-only one server, it votes early only if it is on the same machine as the client.
+loss, can usually vote _early_ instead of waiting. Until its guard expires,
+acquiring or renewing a lock then requires all servers rather than a majority.
+For the exceptions, such as a single remote server, see _docs/startup-delay.md_.
 
 On disposable test servers, you can shorten the delay by setting *max-ttl* to
 10s in all clients.

@@ -27,6 +27,8 @@ from source_files import tracked  # noqa: E402
 # What documents call the reader's own servers.
 SERVER = re.compile(r"redis://(?:(?:lock|127\.0\.0\.1:640)([1-5])|localhost)\b(?!:)")
 CLUSTER = "redis://127.0.0.1:640{1..5}"
+# How long the nightly jobs sleep for restarted servers. The tests of each package cover that.
+HEAD_START = re.compile(r"(HEAD_START|headStart) = \d+")
 # Its code is that of the headers, which is checked as part of their manual pages.
 GENERATED = "api.md"
 LINK = re.compile(r"(?<!\\)\[[^\]]*\]\(([^)\s]+)\)")
@@ -132,6 +134,7 @@ class Runner:
         if self.env is None:
             self.start()
         code = re.sub(r"/usr(/local)?/bin/redlock", str(self.tool), code)
+        code = HEAD_START.sub(r"\1 = 0", code)
         code = code.replace(CLUSTER, " ".join(self.urls))
         return SERVER.sub(lambda match: self.urls[int(match[1] or 1) - 1], code)
 

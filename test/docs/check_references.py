@@ -75,8 +75,11 @@ def document_faults(root, tree):
     for path in [*sorted((root / "docs").rglob("*.md")), root / "test/README.md"]:
         if path.name == "api.md":  # It is generated from the sources.
             continue
-        for number, word in named(path.read_text(encoding="utf-8")):
-            yield f"{path.relative_to(root)}:{number}: {word}", tree.lacks(word)
+        text = path.read_text(encoding="utf-8")
+        shown_files = re.findall(r"^```\w+ (\S+)$", text, re.MULTILINE)
+        for number, word in named(text):
+            if word not in shown_files:
+                yield f"{path.relative_to(root)}:{number}: {word}", tree.lacks(word)
 
 
 def go_faults(root):

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Build and install into a folder outside the loader's path. The tool runs from there; programs in C
-# and C++ are built on it as docs/blocking-api.md says, shared, static and by CMake, and run. The examples take a lock
+# and C++ are built on it as docs/installing.md says, shared, static and by CMake, and run. The examples take a lock
 # over TLS.
 # usage: check_install.sh SOURCE_ROOT CC... [-- CXX...]
 set -eu
@@ -46,7 +46,7 @@ by_cmake()
 {
 	mkdir "$dir/cmake"
 	awk '/^```$/ { shown = 0 } shown; /^```cmake / { shown = 1 }' \
-		"$source/docs/blocking-api.md" >"$dir/cmake/CMakeLists.txt"
+		"$source/docs/installing.md" >"$dir/cmake/CMakeLists.txt"
 	cp "$here/consumer.c" "$dir/cmake/lock.c"
 	cat >>"$dir/cmake/CMakeLists.txt" <<'END'
 find_package(redlock 0.1 REQUIRED)

@@ -15,7 +15,7 @@ Then build and install without ./dev:
   meson compile -C build
   sudo meson install -C build
 
-The redlock command, the demo and the tests need Linux. See docs/getting-started.md."
+The redlock command, the demo and the tests need Linux. See docs/installing.md."
 }
 
 # For mapfile, and for empty arrays under set -u.
