@@ -17,13 +17,23 @@ RAN = "the job runs here\n"
 class Once(unittest.TestCase):
     def recipe(self, after_job="pass"):
         self.assertIn(JOB, RECIPE)
-        return RECIPE.replace("nightly", self.id()).replace(JOB, f"{JOB}; {after_job}")
+        text = re.sub(r"HEAD_START = \d+", "HEAD_START = 0", RECIPE)
+        return text.replace("nightly", self.id()).replace(JOB, f"{JOB}; {after_job}")
 
     def test_one_machine_runs_it_and_the_others_say_nothing(self):
         machines = [begin(self.recipe()) for _ in range(4)]
         ends = sorted(map(end, machines))
         self.assertEqual(ends, [(0, "", "")] * 3 + [(0, RAN, "")])
         self.assertEqual(play(self.recipe()), (0, "", ""))
+
+    def test_it_runs_on_a_server_whose_startup_delay_has_not_begun(self):
+        """With node_may_change, the delay counts from the first connection. Times are a tenth."""
+        text = RECIPE.replace("Client()", "Client(max_ttl=60, node_may_change=True)")
+        text = re.sub(r"\d+", r"\g<0> / 10", text)
+        server = start_server("restarted")
+        self.addCleanup(server.end)
+        machines = [begin(text, REDLOCK_NODES=server.url) for _ in range(2)]
+        self.assertEqual(sorted(end(machine)[:2] for machine in machines), [(0, ""), (0, RAN)])
 
     def test_nothing_after_the_job_undoes_the_protection(self):
         ways = {

@@ -42,13 +42,17 @@ let_go
 # ---- A job that runs once ---------------------------------------------------------------------------
 
 go build -o "$dir/once" ./examples/once
-"$dir/once" >"$dir/ran" 2>"$dir/error" &
+"$dir/once" -head-start 0 >"$dir/ran" 2>"$dir/error" &
 first=$!
 await_status nightly '"held": *true'
 kill -TERM "$first" 2>/dev/null
 wait "$first"
-"$dir/once" >>"$dir/ran"
+"$dir/once" -head-start 0 >>"$dir/ran"
 claim "a job is not repeated after a signal" "$? $(cat "$dir/ran")" = "0 The job runs."
-REDLOCK_NODES=unix://$dir/none timeout 6 "$dir/once" -ttl 6s >"$dir/ran" 2>"$dir/error"
+REDLOCK_NODES=unix://$dir/none timeout 6 "$dir/once" -head-start 0 -ttl 6s >"$dir/ran" 2>"$dir/error"
 claim "without servers, it fails before the protection ends" "$?$(cat "$dir/ran")" = "1"
+start_plain_server
+printf 'max-ttl = 6s\nttl = 6s\nnode-may-change = yes\n' >"$dir/short.conf"
+out=$(REDLOCK_CONFIG=$dir/short.conf REDLOCK_NODES=$PLAIN_NODE "$dir/once" -head-start 6s -ttl 6s)
+claim "it runs on a server whose startup delay has not begun" "$? $out" = "0 The job runs."
 finish

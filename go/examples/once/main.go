@@ -2,6 +2,8 @@
 //
 //	REDLOCK_NODES=redis://a,redis://b,redis://c go run ./examples/once
 //
+// It connects a minute before the job, because a server that restarted during the day does not vote until then.
+//
 // It exits with status 0 if it ran the job or another machine holds the lock, and with status 1 if the job failed or
 // may not have run anywhere.
 package main
@@ -45,7 +47,7 @@ func once(ctx context.Context, servers *redlock.Client, ttl time.Duration) error
 	return job(lock.Context(ctx))
 }
 
-func run(ttl time.Duration) error {
+func run(headStart, ttl time.Duration) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	servers, err := redlock.Open(nil, nil)
@@ -53,13 +55,19 @@ func run(ttl time.Duration) error {
 		return err
 	}
 	defer servers.Close()
-	return once(ctx, servers, ttl)
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(headStart):
+		return once(ctx, servers, ttl)
+	}
 }
 
 func main() {
 	ttl := flag.Duration("ttl", time.Minute, "how long to keep other machines from repeating the job")
+	headStart := flag.Duration("head-start", time.Minute, "how long to be connected before the job")
 	flag.Parse()
-	if err := run(*ttl); err != nil {
+	if err := run(*headStart, *ttl); err != nil {
 		log.Fatal(err)
 	}
 }
