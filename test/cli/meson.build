@@ -40,7 +40,7 @@ if have_cli and pytest.found()
       timeout: 60)
   endforeach
   # It builds earlier releases first, so it has a suite of its own.
-  test('beside the previous release', find_program('../../tools/test/with_previous_release.sh'),
+  test('beside the earlier releases', find_program('../../tools/test/with_releases.sh'),
     args: [meson.project_build_root(), pytest.full_path(), '--tb=short', '-rfEs',
       '-p', 'no:cacheprovider', files('test_released.py')],
     env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test/support'},

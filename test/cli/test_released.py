@@ -1,9 +1,8 @@
-"""The previous release beside the current code, on the same servers.
+"""Each earlier release beside the current code, on the same servers.
 
 Its sample programs run unchanged on the current library and packages, and exclude and are excluded
-by the other version. The `redlock` commands of the previous release and of the first one, which has
-no early votes, run beside the current one on servers that have run for longer than the longest TTL.
-tools/test/with_previous_release.sh builds both releases, and starts these tests.
+by the other version. Its `redlock` command also runs beside the current one during the restart
+guard. tools/test/with_releases.sh builds the releases, and starts these tests.
 """
 
 import itertools
@@ -43,38 +42,54 @@ class Version(NamedTuple):
         return [*self.with_library, str(self.build / "cli/redlock")]
 
 
-ROOM = pathlib.Path(os.environ["REDLOCK_RELEASED"])
-PREVIOUS = Version(ROOM / "tree", ROOM / "build")
-FIRST_ROOM = pathlib.Path(os.environ["REDLOCK_FIRST_RELEASE"])
-FIRST = Version(FIRST_ROOM / "tree", FIRST_ROOM / "build")
+RELEASES = {
+    room.name: Version(room / "tree", room / "build")
+    for room in sorted(pathlib.Path(os.environ["REDLOCK_RELEASES"]).iterdir())
+}
+FIRST = RELEASES["0.1.0"]
 CURRENT = Version(
     pathlib.Path(__file__).resolve().parents[2],
     pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
 )
 
 
+@pytest.fixture(params=RELEASES)
+def release(request: pytest.FixtureRequest) -> Version:
+    return RELEASES[request.param]
+
+
+@pytest.fixture(params=["released-first", "current-first"])
+def pair(request: pytest.FixtureRequest, release: Version) -> tuple[Version, Version]:
+    return (release, CURRENT) if request.param == "released-first" else (CURRENT, release)
+
+
 # ---- The sample programs -------------------------------------------------------------------------
 
 
 class Setup(NamedTuple):
-    """How a sample of the previous release is built and run."""
+    """How a sample of a release is built and run."""
 
+    release: Version
     interface: Version  # Whose headers or package it uses.
     library: Version
 
     @property
     def rival(self) -> Command:
         """The command of the other version."""
-        return (PREVIOUS if self.library == CURRENT else CURRENT).command
+        return (self.release if self.library == CURRENT else CURRENT).command
 
 
-REBUILT = Setup(CURRENT, CURRENT)
-SETUPS = {
-    "rebuilt": REBUILT,
-    "library-upgraded": Setup(PREVIOUS, CURRENT),
-    "not-upgraded": Setup(PREVIOUS, PREVIOUS),
-}
-in_each_setup = pytest.mark.parametrize("setup", SETUPS.values(), ids=SETUPS.keys())
+def rebuilt(release: Version) -> Setup:
+    return Setup(release, CURRENT, CURRENT)
+
+
+@pytest.fixture(name="setup", params=["rebuilt", "library-upgraded", "not-upgraded"])
+def each_setup(request: pytest.FixtureRequest, release: Version) -> Setup:
+    return {
+        "rebuilt": rebuilt(release),
+        "library-upgraded": Setup(release, release, CURRENT),
+        "not-upgraded": Setup(release, release, release),
+    }[request.param]
 
 
 def needs(program: str) -> None:
@@ -116,8 +131,8 @@ def compile_go_sample(source: pathlib.Path, interface: Version) -> Command:
 
 
 def prepare(name: str, setup: Setup) -> Command:
-    """Build a sample of the previous release in the current directory, and return its command."""
-    source = PREVIOUS.tree / name
+    """Build a sample of the release in the current directory, and return its command."""
+    source = setup.release.tree / name
     if source.suffix == ".py":
         words = [f"PYTHONPATH={setup.interface.tree}/python", "python3", "-B", str(source)]
     else:
@@ -164,6 +179,8 @@ ON_THE_LIBRARY = [
     Sample("examples/nightly.cpp", "nightly-report", False, "step 1", "step 5"),
     Sample("examples/python/nightly.py", "nightly-report", False, "step 1", "step 5"),
 ]
+# The first release has this sample in place of async.c.
+EMBEDDING = Sample("examples/embedding.c", "nightly-report", True, "acquired", "work done")
 # These packages contain the library, so they have only one setup.
 SELF_CONTAINED = [
     Sample("examples/nodejs/report.mjs", "report", False, "page 1", "page 15"),
@@ -178,7 +195,7 @@ def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
     program = Program(*command, *(urls if sample.takes_urls else []))
     wait_for_queue(program, sample.lock)
     assert sample.first not in program.out
-    if sample in ON_THE_LIBRARY:
+    if sample not in SELF_CONTAINED:
         mapped = read(f"/proc/{program.pid}/maps")
         assert f"{setup.library.build}/lib/libredlock.so" in mapped
     holder.end()
@@ -190,22 +207,22 @@ def take_turns(sample: Sample, setup: Setup, urls: list[str]) -> None:
     assert program.wait().code == 0
 
 
-@in_each_setup
 @pytest.mark.parametrize("sample", ON_THE_LIBRARY, ids=lambda sample: sample.name)
 def test_a_sample_takes_turns_with_the_other_version(
     sample: Sample, setup: Setup, urls: list[str]
 ) -> None:
+    if setup.release == FIRST and sample.name == "examples/async.c":
+        sample = EMBEDDING
     take_turns(sample, setup, urls)
 
 
 @pytest.mark.parametrize("sample", SELF_CONTAINED, ids=lambda sample: sample.name)
 def test_a_sample_on_the_current_package_takes_turns_with_the_released_command(
-    sample: Sample, urls: list[str]
+    sample: Sample, release: Version, urls: list[str]
 ) -> None:
-    take_turns(sample, REBUILT, urls)
+    take_turns(sample, rebuilt(release), urls)
 
 
-@in_each_setup
 def test_the_service_waits_for_the_other_version_and_finishes_its_job(
     setup: Setup, urls: list[str]
 ) -> None:
@@ -213,14 +230,14 @@ def test_the_service_waits_for_the_other_version_and_finishes_its_job(
     holder = hold(setup.rival, "job:1")
     service = Program(*command)
     wait_for_queue(service, "job:1")
-    assert "started" not in service.out
+    started = "job:1: begun" if setup.release == FIRST else "job:1: started"
+    assert started not in service.out
     holder.end()
-    until(lambda: "job:1: started" in service.out)
+    until(lambda: started in service.out)
     assert service.end().code == 0
     assert "job:1: done" in service.out
 
 
-@in_each_setup
 def test_the_python_worker_skips_the_account_of_the_other_version(
     setup: Setup, urls: list[str]
 ) -> None:
@@ -230,34 +247,39 @@ def test_the_python_worker_skips_the_account_of_the_other_version(
     assert "with others: b" in worker.err
 
 
-def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(urls: list[str]) -> None:
-    command = prepare("go/examples/once/main.go", REBUILT)
-    holder = hold(PREVIOUS.command, "nightly")
+# The first release does not have this sample.
+@pytest.mark.parametrize("release", list(RELEASES)[1:], indirect=True)
+def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(
+    release: Version, urls: list[str]
+) -> None:
+    command = prepare("go/examples/once/main.go", rebuilt(release))
+    holder = hold(release.command, "nightly")
     skipped = Program(*command).wait()
     assert (skipped.code, skipped.out) == (0, "")
     holder.end()
     assert Program(*command).wait().out == "The job runs.\n"
-    assert Program(*PREVIOUS.command, "run", "-n", "nightly", "true").wait().code == 75
+    assert Program(*release.command, "run", "-n", "nightly", "true").wait().code == 75
 
 
 def test_sellers_on_both_libraries_sell_each_item_once(
-    nodes: list[Server], urls: list[str]
+    release: Version, nodes: list[Server], urls: list[str]
 ) -> None:
-    shop = [prepare("examples/oversell.c", SETUPS["not-upgraded"])[-1], nodes[0].address]
+    shop = [prepare("examples/oversell.c", Setup(release, release, release))[-1], nodes[0].address]
     assert Program(*CURRENT.with_library, *shop, "fill", "200").wait().code == 0
-    versions = [PREVIOUS, CURRENT] * 2
+    versions = [release, CURRENT] * 2
     sellers = [Program(*version.with_library, *shop, "sell", *urls) for version in versions]
     assert [seller.wait().code for seller in sellers] == [0] * 4
     count = Program(*CURRENT.with_library, *shop, "count").wait()
     assert count.out == "200 sales, 200 items sold, 0 left\n"
 
 
-@pytest.mark.parametrize("one, other", [(PREVIOUS, CURRENT), (CURRENT, PREVIOUS)])
 def test_the_handover_script_passes_a_lease_between_the_versions(
-    one: Version, other: Version, urls: list[str]
+    release: Version, pair: tuple[Version, Version], urls: list[str]
 ) -> None:
+    one, other = pair
+
     def step(version: Version, verb: str) -> int | None:
-        script = PREVIOUS.tree / "examples/handover.sh"
+        script = release.tree / "examples/handover.sh"
         words = [f"REDLOCK={version.command[-1]}", str(script), verb, "deploy"]
         return Program(*version.with_library, *words).wait().code
 
@@ -283,10 +305,11 @@ with redlock.Client() as client, open("log", "a", buffering=1) as log:
 """
 
 
-@pytest.mark.parametrize("many, few", [(PREVIOUS, CURRENT), (CURRENT, PREVIOUS)])
 def test_waiters_of_both_versions_get_their_turn_at_a_saturated_semaphore(
-    many: Version, few: Version, urls: list[str]
+    pair: tuple[Version, Version], urls: list[str]
 ) -> None:
+    many, few = pair
+
     def start(version: Version, number: int) -> Program:
         python = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
         return Program(*version.with_library, *python, PERMIT_WORKER, str(number))
@@ -374,10 +397,10 @@ def turns() -> list[int]:
     return [int(at_us) for _, _, at_us in ins]
 
 
-@pytest.mark.parametrize("released", [FIRST.command, PREVIOUS.command], ids=["first", "previous"])
 def test_an_early_lease_excludes_the_released_command_and_then_both_take_turns(
-    released: Command, today: Command, keys: Keys
+    release: Version, today: Command, keys: Keys
 ) -> None:
+    released = release.command
     early = keys.run(today, MAX_TTL_S + 1.5, "-n")  # It outlasts the guard.
     until(lambda: read("log") or early.code is not None)
     others = [keys.run(program, 0.05) for program in [released, today] * 3]

@@ -19,7 +19,7 @@ conformance  the same scenarios in C, Python, Node.js and Go
 python       the Python package, also in gunicorn, Celery and Django
 nodejs       the Node.js package
 go           the Go package
-released     the command and the sample programs of the previous release, beside this one
+released     the command and the sample programs of each earlier release, beside this one
 schedules    200,000 random and 100,000 calm schedules in the simulator
 '
 nightly_checks='

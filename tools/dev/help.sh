@@ -70,7 +70,7 @@ DETAILS
 ./dev test cluster                      run the quorum tests on the compose cluster, and print each
                                         check as it passes
 ./dev test groups                       run the slow tests of Sentinel and Cluster
-./dev test released                     run the previous release's command and samples beside the
+./dev test released                     run each earlier release's command and samples beside the
                                         current code
 ./dev test --no-cluster [SUITE...]      skip the tests that need containers
 ./dev test --hiredis VERSION [SUITE...] run unit, hostile, live and tls with another hiredis version
