@@ -33,8 +33,9 @@ A server that restarts may lose locks that are still held, and could then grant
 them a second time. The _restart guard_ prevents this by withholding the vote of
 a new or restarted server until those locks have expired. This _startup delay_
 begins when the first client connects, and lasts for the maximum TTL plus an
-allowance for clock drift, which is 61 seconds by default. It returns after each
-failover, and after each restart unless the server writes every change to disk.
+allowance for clock drift, which is 61 seconds by default. It returns after a
+failover or restart, although a standalone server that writes every change to
+disk normally skips it.
 
 A server that has already been running for that long, and shows no sign of data
 loss, can usually vote _early_ instead of waiting. Until its guard expires,
