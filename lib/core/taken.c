@@ -379,6 +379,16 @@ static void report_look(struct rlk_lock *lock, const struct rlk_survey *survey)
 	}
 }
 
+/* A lock that is held back makes no attempts, so only a look can show that the outage of its last
+ * attempt is over. */
+static bool shows_end_of_outage(const struct rlk_taken *taken)
+{
+	const struct rlk_lock *lock = taken->lock;
+
+	return lock->state == RLK_PAUSING && lock->acquiring.last_status == REDLOCK_ENOQUORUM &&
+	       taken->rival.key.held && rlk_lists_agree(&lock->cluster->lists, taken->rival.voters);
+}
+
 static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	struct rlk_lock *lock = taken->lock;
@@ -389,6 +399,10 @@ static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 	bool is_unreadable = errors_persist(taken, &look->survey) && holds_back;
 	bool reports = is_unreadable || is_blind || (was_blind && verdict != VERDICT_MAY_HAVE_HELD);
 
+	if (verdict != VERDICT_MAY_HAVE_HELD && shows_end_of_outage(taken)) {
+		rlk_votes_note_why(lock, REDLOCK_EHELD);
+		reports = true;
+	}
 	if (verdict == VERDICT_HELD) {
 		rlk_lock_end(lock, REDLOCK_EHELD);
 	} else if (verdict == VERDICT_MAY_HAVE_HELD || is_unreadable) {

@@ -1,5 +1,6 @@
 /* scene_job.c - Alice and Bob start a job that only one of them is to run. */
 #include "core/validity.h"
+#include "core/votes.h"
 #include "job.h"
 #include "scene.h"
 
@@ -39,6 +40,27 @@ TEST(a_job_is_not_skipped_for_an_attempt_that_is_released)
 	lock = unless_held(bob);
 	ck_assert_int_eq(sim_acquired(lock, 60000), REDLOCK_OK);
 	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), TIMEOUT_US + 20 * MS);
+}
+
+/* Bob's only attempts were made during the restart guard, because the other owner's key holds him
+ * back afterward. */
+TEST(a_job_that_finds_the_winner_no_longer_reports_an_outage)
+{
+	struct sim_lock *lock;
+
+	scene_guarded(1);
+	scene_restart(0, 1, SIM_FORGETS_ALL);
+	lock = unless_held(bob);
+	bob->cluster.config.node_timeout_ms = 3000;
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(9 * S);
+	ck_assert_int_eq(rlk_votes_why_waiting(lock->core), REDLOCK_ENOQUORUM);
+	scene_taken(0, 1, 10000);
+	sim_run(2500 * MS);
+	ck_assert(rlk_lock_wants(lock->core));
+	ck_assert_int_eq(rlk_votes_why_waiting(lock->core), REDLOCK_EHELD);
+	ck_assert_uint_eq(scene_votes(lock, REDLOCK_VOTE_HELD), 1);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
 }
 
 /* The other keys are on two of five nodes, and two more nodes have a third owner. */
