@@ -22,6 +22,7 @@
 #include "../core/validity.h"
 #include "admit.h"
 #include "dial.h"
+#include "group_errors.h"
 #include "groups.h"
 #include "link.h"
 #include "login.h"
@@ -251,6 +252,7 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	if (link->node->state != RLK_UP && is_another_left(link)) {
 		connect_to_next(link);
 	} else {
+		rlk_group_name_master(&link->url, &link->error);
 		rlk_link_lost(link, &link->error);
 	}
 }

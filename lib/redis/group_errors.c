@@ -1,4 +1,4 @@
-/* group_errors.c - describes what is wrong with the witnesses of a group. */
+/* group_errors.c - describes what is wrong with the witnesses or the master of a group. */
 #include "group_errors.h"
 
 #include <string.h>
@@ -21,7 +21,7 @@ static const char *witnesses_of(const struct rlk_group *group)
 	return is_sentinel(group) ? "Sentinels" : "Cluster servers";
 }
 
-/* Is this how a witness fails that is down or gone, and not one that is misconfigured? */
+/* Is this how a server fails that is down or gone, and not one that is misconfigured? */
 static bool is_absence(enum redlock_node_error code)
 {
 	return code == REDLOCK_NODE_ERROR_REFUSED || code == REDLOCK_NODE_ERROR_NO_ROUTE ||
@@ -89,6 +89,20 @@ void rlk_group_explain(const struct rlk_group *group, unsigned voter, struct rlk
 			add_cause(why, why->code, failed);
 		}
 	}
+}
+
+void rlk_group_name_master(const struct rlk_url *url, struct rlk_node_error *why)
+{
+	const struct rlk_node_error cause = *why;
+	char address[RLK_SHOWN_ADDRESS_MAX];
+
+	if (url->group == RLK_URL_SERVER || cause.code == REDLOCK_NODE_ERROR_OTHER ||
+	    !is_absence(cause.code)) {
+		return;
+	}
+	rlk_address_show(address, url->host, url->port);
+	rlk_node_error_set(why, cause.code, "its master %.*s%s: %s", ADDRESS_SHOWN_MAX, address,
+			   strlen(address) > ADDRESS_SHOWN_MAX ? "..." : "", cause.text);
 }
 
 void rlk_group_warn(const struct rlk_group *group, unsigned missing)

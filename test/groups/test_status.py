@@ -70,6 +70,15 @@ def test_it_explains_why_a_group_without_a_majority_cannot_vote(group, fault, ca
     assert sum(line.startswith("  ") and cause in line for line in result.out.splitlines()) == 2
 
 
+def test_the_error_of_an_unreachable_master_has_its_address(new_sentinels):
+    group = new_sentinels(timeout_ms=60000)
+    master = group.master()
+    master.end()
+    cause = f"its master {master.address}: Connection refused"
+    assert cause in redlock("status", group.url()).out
+    assert cause in redlock("run", group.url(), "-n job true").err
+
+
 def test_it_shows_that_the_sentinels_reject_the_password(group):
     text = redlock("status", group.url(sentinel_password="friend")).out
     assert "none of the Sentinels answers" in text and "WRONGPASS" in text
