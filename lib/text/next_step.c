@@ -121,7 +121,7 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_GUARD_TERM] =
 		"wait for the startup delay. This happens when a group is first used and after "
 		"each failover or restart, because a former master may have granted locks. To "
-		"shorten it, set a short max-ttl, such as 10 s, in all clients" ADMIT,
+		"shorten it, set a short max-ttl, such as 10 s, in all clients" ADMIT " within 3 s",
 };
 
 const char *rlk_next_step(enum redlock_node_error code)
