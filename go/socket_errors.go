@@ -6,33 +6,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"io"
 	"net"
 	"reflect"
 	"strings"
-	"syscall"
 	"time"
 )
-
-// errnos has the errors that the library tells apart, with their numbers in Winsock and WASI.
-var errnos = []struct {
-	err     error
-	winsock syscall.Errno
-	wasi    int32
-}{
-	{syscall.EACCES, 10013, 2},
-	{syscall.ECONNREFUSED, 10061, 14},
-	{syscall.ECONNRESET, 10054, 15},
-	{syscall.ECONNABORTED, 10053, 15},
-	{syscall.EHOSTUNREACH, 10065, 23},
-	{syscall.EMFILE, 10024, 33},
-	{syscall.ENETUNREACH, 10051, 40},
-	{syscall.ENFILE, 0, 41},
-	{syscall.ENOENT, 0, 44},
-	{syscall.EPIPE, 0, 64},
-	{io.EOF, 0, 64},
-	{io.ErrUnexpectedEOF, 0, 64},
-}
 
 // enum rlk_tls_cause, and the flags that are added to it.
 const (
@@ -47,15 +25,6 @@ const (
 	tlsInHandshake = 0x200
 	tlsAsked       = 0x400
 )
-
-func errnoOf(err error) int32 {
-	for _, each := range errnos {
-		if errors.Is(err, each.err) || errors.Is(err, each.winsock) {
-			return each.wasi
-		}
-	}
-	return eio
-}
 
 // namesOf returns the hosts of a certificate, or its common name if it has none.
 func namesOf(certificate *x509.Certificate) []string {
