@@ -33,7 +33,7 @@ fi
 c_files()
 {
 	{
-		git ls-files --cached --others --exclude-standard -- '*.c' '*.h' '*.cc' 2>/dev/null ||
+		git ls-files --cached --others --exclude-standard -- '*.c' '*.h' '*.cc' 2>/dev/null | grep . ||
 			find . -path './build*' -prune -o -name '*.[ch]' -print -o -name '*.cc' -print
 	} | sort -u | while read -r file; do
 		[ ! -e "$file" ] || echo "$file"
