@@ -48,6 +48,7 @@ END_TEST
 
 START_TEST(a_client_without_nodes_has_the_settings_of_the_machine)
 {
+	sandbox_enter();
 	std::ofstream file("redlock.conf");
 	redlock::options given;
 

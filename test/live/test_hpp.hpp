@@ -7,6 +7,7 @@
 
 extern "C" {
 #include "rig.h"
+#include "sandbox.h"
 }
 
 // A client of the rig's nodes. Its guard is off.

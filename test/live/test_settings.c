@@ -1,5 +1,6 @@
 /* test_settings.c - clients that are given no nodes, on those of the settings file. */
 #include "blocking.h"
+#include "sandbox.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@ static void rig_settings(void)
 
 	rig_open(3, &(struct server_options){.acl = acl});
 	rig.options.ttl_ms = 10000; /* Not the program's choice. */
+	sandbox_enter();
 	file = fopen(LOGIN, "w");
 	ck_assert_ptr_nonnull(file);
 	fputs("app\n" PASSWORD "\n", file);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "blocking.h"
+#include "sandbox.h"
 
 #define EVICTS "may evict locks"
 #define UNSEEN "may go unnoticed"
@@ -126,9 +127,11 @@ RIG_TEST(each_difference_is_one_whole_warning_however_many_servers_show_it, rig_
 
 RIG_TESTS(failovers_are_warned_of_unless_the_settings_accept_them, NULL, 0, 2)
 {
-	FILE *file = fopen("warnings.conf", "w");
+	FILE *file;
 
 	rig_open(1, &(struct server_options){.acl = "user blind on >pw ~* &* +@all -info"});
+	sandbox_enter();
+	file = fopen("warnings.conf", "w");
 	ck_assert_ptr_nonnull(file);
 	fprintf(file, "node = redis://blind:pw@%s\n%s", rig.servers.at[0].address,
 		_i == 1 ? "unseen-failovers = accept\n" : "");

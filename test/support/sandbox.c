@@ -87,6 +87,11 @@ const char *sandbox_root(void)
 	return root;
 }
 
+void sandbox_enter(void)
+{
+	ck_assert_int_eq(chdir(sandbox_root()), 0);
+}
+
 /* ---- Ports ----------------------------------------------------------------------------------- */
 
 unsigned sandbox_port(void)

@@ -14,6 +14,9 @@ int sandbox_run(Suite *suite);
 /* The directory of the run. */
 const char *sandbox_root(void);
 
+/* Make it the working directory, so that parallel runs do not share the files that they write. */
+void sandbox_enter(void);
+
 /* Remove a file, or a directory with all that is in it; it may be absent. */
 void sandbox_remove(const char *path);
 
