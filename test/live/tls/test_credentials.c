@@ -1,4 +1,5 @@
 /* test_credentials.c - what a password leaves behind in memory when OpenSSL does the writing. */
+#include "queue.h"
 #include "secret_scan.h"
 #include "tls_rig.h"
 
@@ -48,6 +49,7 @@ RIG_TESTS(a_password_is_gone_from_memory_when_it_has_been_answered, tls_certs, 0
 	ck_assert_int_eq(redlock_acquire(waiter, REDLOCK_WAIT_FOREVER, outcome_take, &outcome),
 			 REDLOCK_OK);
 	loop_until(&rig.loop, all_have_asked, NULL, "all have asked for a password");
+	line_wait_ears(1); /* The servers have answered the last logins. */
 	loop_run_ms(&rig.loop, 200);
 	ck_assert_uint_eq(hidden_count(), 0);
 	rig_release(holder);
