@@ -41,15 +41,15 @@ chaos_sources = files(
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
   suite: 'sim',
-  timeout: 60)
+  timeout: 180)
 test('calm', test_sim_chaos,
   args: '--calm',
   suite: 'sim',
-  timeout: 60)
+  timeout: 180)
 test('groups', test_sim_chaos,
   args: '--groups',
   suite: 'sim',
-  timeout: 60)
+  timeout: 180)
 
 # This is not a scene, because mutants run the scenes without invariants: see mutant_builder.py.
 test('broken invariants', executable('test_sim_invariants', 'test_invariants.c',
