@@ -50,9 +50,10 @@ fuzz_build_32()
 }
 
 # What runs programs for i386, if the kernel does not. LeakSanitizer hangs in qemu.
+# AddressSanitizer covers only the first 3 GB there, and aborts if qemu maps memory above them.
 fuzz_emulator()
 {
-	/usr/lib32/libc.so.6 >/dev/null 2>&1 || echo env ASAN_OPTIONS=detect_leaks=0 qemu-i386
+	/usr/lib32/libc.so.6 >/dev/null 2>&1 || echo env ASAN_OPTIONS=detect_leaks=0 qemu-i386 -R 3G
 }
 
 # fuzz_build TARGET...
