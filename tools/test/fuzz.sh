@@ -3,6 +3,10 @@
 fuzz_dir=build-fuzz
 fuzz_found=$fuzz_dir/found
 
+# A fuzzer is killed this many seconds after its time is up. libFuzzer's own timeout does not end one
+# that hangs inside a sanitizer.
+fuzz_grace=120
+
 # Lengths wrap around where size_t has 32 bits, as in the packages for Node.js and Go. So on x86-64, the
 # target reply is also built for i386, as reply32-VERSION: with Debian 12's hiredis, and with theirs.
 fuzz_32_hiredis=(0.14.1 1.2.0)
@@ -86,7 +90,8 @@ fuzz_one()
 		# In qemu, a 32-bit program may find all folders empty.
 		seeds=("-seed_inputs=$(printf '%s,' "test/fuzz/corpus/$input"/*)")
 	fi
-	"${program[@]}" -max_total_time="$seconds" -max_len=4096 -timeout=20 \
+	timeout --foreground --signal=KILL $((seconds + fuzz_grace)) \
+		"${program[@]}" -max_total_time="$seconds" -max_len=4096 -timeout=20 \
 		-dict="test/fuzz/dict/$input.dict" -artifact_prefix="$fuzz_found/$target-" \
 		-print_final_stats=1 "${seeds[@]%,}" "$fuzz_dir/corpus/$target" "test/fuzz/corpus/$input" \
 		>"$log" 2>&1 || status=$?
@@ -96,7 +101,11 @@ fuzz_one()
 			"$(sed -n 's/.* cov: \([0-9]*\) .*/\1/p' "$log" | tail -n 1)"
 		return
 	fi
-	grep -m 1 -E 'does not hold|runtime error|ERROR: ' "$log" || tail -n 20 "$log"
+	grep -m 1 -E 'does not hold|runtime error|ERROR: |CHECK failed' "$log" || tail -n 20 "$log"
+	if [ $status = 137 ]; then
+		printf '%s: FAILED. The fuzzer hung or was killed; see %s\n' "$target" "$log"
+		return 1
+	fi
 	printf '%s: FOUND, and told in %s. The input is here:\n' "$target" "$log"
 	sed -n 's/.*Test unit written to /	/p' "$log"
 	printf '	see it again:  %s FILE\n' "${program[*]}"
