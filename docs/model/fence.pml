@@ -160,6 +160,11 @@ inline run_advance(n) {
 	fi
 }
 
+/* A node may keep its fence, as it does if the token is too far ahead of its clock. */
+inline store_repair(n) {
+	if :: fence[n] < token[0] -> fence[n] = token[0] :: skip fi
+}
+
 inline run_fill(n) {
 	fill = fill & ~BIT(n);
 	if
@@ -170,7 +175,7 @@ inline run_fill(n) {
 #ifdef OUTBID
 			blocked[n] = fence[n]
 #endif
-		:: else -> fence[n] = token[0]
+		:: else -> store_repair(n)
 		fi;
 		printf("node %d is filled, fence %d\n", n, fence[n])
 	:: else
@@ -184,7 +189,7 @@ inline run_extend(n) {
 #ifdef REPAIR
 	:: owner[n] == 0 && MAY_REPAIR(n) ->
 		owner[n] = 1;
-		if :: fence[n] < token[0] -> fence[n] = token[0] :: else fi;
+		store_repair(n);
 		extended = extended | BIT(n);
 		printf("node %d is repaired, fence %d\n", n, fence[n])
 #endif
@@ -216,10 +221,10 @@ end:	do
 	:: d_step { advance & BIT(n) -> run_advance(n) }
 #endif
 #ifdef FILL
-	:: d_step { fill & BIT(n) -> run_fill(n) }
+	:: atomic { fill & BIT(n) -> run_fill(n) }
 #endif
 #ifdef EXTEND
-	:: d_step { extend & BIT(n) -> run_extend(n) }
+	:: atomic { extend & BIT(n) -> run_extend(n) }
 #endif
 #if CRASHES > 0
 	:: d_step { crashes < CRASHES -> owner[n] = 0; fence[n] = 0; note_birth(n) }

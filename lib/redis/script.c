@@ -92,21 +92,23 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"local known = tonumber(redis.call('GET', KEYS[2]) or '0')\n"
 		"local floor = math.max(known, tonumber(ARGV[4]) + delta)\n"
 		"if known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\n"
+		"local too_high = T > now + delta and T ~= known + 1\n"
 		"if repair then\n"
 		"  if T < known then return {-1, string.format('%.0f', known)} end\n"
 		"else\n"
 		"  floor = math.max(floor, now - delta)\n"
 		"  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n"
-		"  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end\n"
+		"  if too_high then return {-2, string.format('%.0f', now)} end\n"
 		"end\n"
 		"if not owner then\n"
 		"  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\n"
 		"elseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n"
 		"  redis.call('PEXPIRE', KEYS[1], ARGV[2])\n"
 		"end\n"
-		"redis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])\n"
+		"local stored = (T < floor or too_high) and string.format('%.0f', floor) or ARGV[3]\n"
+		"redis.call('SET', KEYS[2], stored, 'PX', ARGV[6])\n"
 		"return {1, ''}",
-		"b5456dd4ff5e9b48c52af078a78df512ec991803",
+		"36ca32bdc7ad0a81bb7d7e3d47eef8c7fd4159ad",
 		(const char *const[]){
 			[3] = "+get",
 			[4] = "+info",
@@ -115,12 +117,12 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 			[12] = "+get",
 			[13] = "+pttl",
 			[17] = "+get",
-			[28] = "+set",
-			[29] = "+pttl",
-			[30] = "+pexpire",
-			[32] = "+set",
+			[29] = "+set",
+			[30] = "+pttl",
+			[31] = "+pexpire",
+			[34] = "+set",
 		},
-		33,
+		35,
 	},
 	[RLK_SCRIPT_CHECKED] = {
 		"local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\n"

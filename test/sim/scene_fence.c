@@ -268,6 +268,31 @@ TEST(nodes_that_forgot_their_tokens_grant_higher_ones)
 	}
 }
 
+/* Alice's token is above the ceiling of node 0. If her repair stored it there, the node would grant
+ * the next token to Bob at once, and grant it again after a restart. */
+TEST(a_repair_does_not_lift_the_ceiling_of_a_slow_node)
+{
+	struct sim_lock *lock;
+	uint64_t fence;
+
+	scene_new(3);
+	sim->config.max_ttl_ms = 10000;
+	sim->servers[1].clock.base_us += 5 * S;
+	sim->servers[2].clock.base_us += 5 * S;
+	scene_enter();
+	alice->wall.base_us += 64 * S;
+	lock = scene_holding(scene_fenced(alice));
+	ck_assert_uint_eq(scene_keys_after(200 * MS), 3);
+	bob->cluster.proposed_fence = sim_fence(lock);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	sim_run(5 * MS);
+
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	fence = hold_once(scene_fenced(bob));
+	scene_restart(0, 1, SIM_FORGETS_ALL);
+	ck_assert_uint_ge(sim->servers[0].data.born_us + RLK_FENCE_DELTA_US, fence);
+}
+
 TEST(an_old_snapshot_does_not_bring_back_old_tokens)
 {
 	struct sim_lock *lock;

@@ -13,6 +13,8 @@ static void set_fenced(const struct sim_server *server, struct sim_key *key,
 	bool repair = command->op == RLK_OP_REPAIR;
 	bool ours = sim_server_left_ms(server, key) > 0;
 	bool advance = command->op == RLK_OP_ADVANCE;
+	bool too_high =
+		command->fence > now_us + RLK_FENCE_DELTA_US && command->fence != key->fence + 1;
 
 	if (ours && !sim_key_is(key, command->token, command->token_len)) {
 		answer->kind = RLK_NO;
@@ -31,8 +33,7 @@ static void set_fenced(const struct sim_server *server, struct sim_key *key,
 		answer->fence = repair ? key->fence : now_us > floor_us ? now_us : floor_us;
 		return;
 	}
-	if (!repair && command->fence > now_us + RLK_FENCE_DELTA_US &&
-	    command->fence != key->fence + 1) {
+	if (!repair && too_high) {
 		answer->kind = RLK_FENCE_HIGH;
 		answer->fence = now_us;
 		return;
@@ -40,7 +41,7 @@ static void set_fenced(const struct sim_server *server, struct sim_key *key,
 	if (sim_server_left_ms(server, key) < command->ttl_ms) {
 		sim_key_set(server, key, command->token, command->token_len, command->ttl_ms);
 	}
-	key->fence = command->fence > floor_us ? command->fence : floor_us;
+	key->fence = command->fence > floor_us && !too_high ? command->fence : floor_us;
 	answer->kind = RLK_YES;
 }
 

@@ -35,6 +35,8 @@ if advance and not owner then return {-4, ''} end
 local known = tonumber(redis.call('GET', KEYS[2]) or '0')
 local floor = math.max(known, tonumber(ARGV[4]) + delta)
 if known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end
+-- If the clock was once ahead, the stored token may be too. Later ones follow it one by one.
+local too_high = T > now + delta and T ~= known + 1
 
 if repair then
   -- Only a repair may repeat the stored token. A key with the caller's owner token is not enough,
@@ -45,8 +47,7 @@ else
   -- with the clock, so the reply is at least the current time, which stays above it for a while.
   floor = math.max(floor, now - delta)
   if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end
-  -- If the clock was once ahead, the stored token may be too. Later ones follow it one by one.
-  if T > now + delta and T ~= known + 1 then return {-2, string.format('%.0f', now)} end
+  if too_high then return {-2, string.format('%.0f', now)} end
 end
 
 if not owner then
@@ -54,6 +55,9 @@ if not owner then
 elseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then
   redis.call('PEXPIRE', KEYS[1], ARGV[2])
 end
--- In a repair, T may be below the floor, and must not lower it.
-redis.call('SET', KEYS[2], T < floor and string.format('%.0f', floor) or ARGV[3], 'PX', ARGV[6])
+-- In a repair, T may be below the floor, and must not lower it. Nor may a repair store a T that is
+-- too high: the server would grant the tokens that follow it, which no floor covers after a
+-- restart. The quorum that granted T has stored it already.
+local stored = (T < floor or too_high) and string.format('%.0f', floor) or ARGV[3]
+redis.call('SET', KEYS[2], stored, 'PX', ARGV[6])
 return {1, ''}
