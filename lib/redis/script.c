@@ -105,10 +105,10 @@ const struct rlk_script rlk_scripts[RLK_SCRIPTS] = {
 		"elseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n"
 		"  redis.call('PEXPIRE', KEYS[1], ARGV[2])\n"
 		"end\n"
-		"local stored = (T < floor or too_high) and string.format('%.0f', floor) or ARGV[3]\n"
-		"redis.call('SET', KEYS[2], stored, 'PX', ARGV[6])\n"
+		"local stored = too_high and floor or math.max(T, floor)\n"
+		"redis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\n"
 		"return {1, ''}",
-		"36ca32bdc7ad0a81bb7d7e3d47eef8c7fd4159ad",
+		"2bffe3cdce90d05c33e477146f5169956326ab42",
 		(const char *const[]){
 			[3] = "+get",
 			[4] = "+info",

@@ -58,6 +58,6 @@ end
 -- In a repair, T may be below the floor, and must not lower it. Nor may a repair store a T that is
 -- too high: the server would grant the tokens that follow it, which no floor covers after a
 -- restart. The quorum that granted T has stored it already.
-local stored = (T < floor or too_high) and string.format('%.0f', floor) or ARGV[3]
-redis.call('SET', KEYS[2], stored, 'PX', ARGV[6])
+local stored = too_high and floor or math.max(T, floor)
+redis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])
 return {1, ''}
