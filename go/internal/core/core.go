@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(346944)
+	m.___stack_pointer = i32(346928)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -260,7 +260,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -270,9 +270,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(81652)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(81636)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -282,8 +282,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(81652)))
-				t13 := int32(load32(mem, uint64(uint32(i32(81632)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(81636)))
+				t13 := int32(load32(mem, uint64(uint32(i32(81616)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -382,7 +382,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -405,13 +405,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -599,7 +599,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -644,7 +644,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -917,17 +917,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(43305), v9)
+									t30 := m._strncasecmp(t29, i32(43301), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(42847), v9)
+									t31 := m._strncasecmp(v7, i32(42843), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(43303), v9)
+									t32 := m._strncasecmp(v7, i32(43299), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -982,7 +982,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -995,7 +995,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(31865), v1)
+										_ = m._snprintf(v2, i32(128), i32(31861), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1028,10 +1028,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(49414), i32(46901), i32(436), i32(25862))
+												m.___assert_fail(i32(49369), i32(46856), i32(436), i32(25858))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1065,7 +1065,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(53574), i32(46901), i32(629), i32(28668))
+													m.___assert_fail(i32(53529), i32(46856), i32(629), i32(28664))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1088,7 +1088,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(51497), i32(46901), i32(484), i32(37880))
+														m.___assert_fail(i32(51452), i32(46856), i32(484), i32(37876))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1203,13 +1203,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(12345))
+											m.___redisSetError(v0, i32(5), i32(12341))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1238,10 +1238,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(43305))
+											t107 := m._strcasecmp(v12, i32(43301))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(43303))
+												t109 := m._strcasecmp(v12, i32(43299))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1341,7 +1341,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1358,7 +1358,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(51079), i32(46901), i32(506), i32(37880))
+												m.___assert_fail(i32(51034), i32(46856), i32(506), i32(37876))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1377,7 +1377,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(49482), i32(46901), i32(517), i32(37880))
+											m.___assert_fail(i32(49437), i32(46856), i32(517), i32(37876))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1426,10 +1426,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1515,7 +1515,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1657,10 +1657,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(49414), i32(46901), i32(436), i32(25862))
+				m.___assert_fail(i32(49369), i32(46856), i32(436), i32(25858))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1741,10 +1741,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(49414), i32(46901), i32(436), i32(25862))
+					m.___assert_fail(i32(49369), i32(46856), i32(436), i32(25858))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1852,7 +1852,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(61430), i32(46901), i32(727), i32(46301))
+			m.___assert_fail(i32(61426), i32(46856), i32(727), i32(46297))
 			panic("unreachable")
 		}
 		{
@@ -2087,10 +2087,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(49414), i32(46901), i32(436), i32(25862))
+			m.___assert_fail(i32(49369), i32(46856), i32(436), i32(25858))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2170,10 +2170,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(49414), i32(46901), i32(436), i32(25862))
+					m.___assert_fail(i32(49369), i32(46856), i32(436), i32(25858))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2360,7 +2360,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(61430), i32(46901), i32(762), i32(39184))
+			m.___assert_fail(i32(61426), i32(46856), i32(762), i32(39180))
 			panic("unreachable")
 		}
 		{
@@ -2463,7 +2463,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2558,7 +2558,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(81632)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(81616)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2626,12 +2626,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2641,10 +2641,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(49683), i32(46722), i32(695), i32(32300))
+				m.___assert_fail(i32(49638), i32(46677), i32(695), i32(32296))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2693,27 +2693,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2748,7 +2748,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2760,7 +2760,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2771,11 +2771,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(81704)))
+		store32(mem, uint32(v2), uint32(i32(81688)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(81676))
+		t4 := m._redisReaderCreateWithFunctions(i32(81660))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2921,9 +2921,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3149,9 +3149,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3376,9 +3376,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3389,7 +3389,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3410,7 +3410,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3429,7 +3429,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3469,10 +3469,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(49818), i32(46722), i32(137), i32(25956))
+	m.___assert_fail(i32(49773), i32(46677), i32(137), i32(25952))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(51339), i32(46722), i32(164), i32(25956))
+	m.___assert_fail(i32(51294), i32(46677), i32(164), i32(25952))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3482,7 +3482,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3494,7 +3494,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3539,14 +3539,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(51339), i32(46722), i32(196), i32(25885))
+	m.___assert_fail(i32(51294), i32(46677), i32(196), i32(25881))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3577,7 +3577,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(51339), i32(46722), i32(216), i32(25903))
+	m.___assert_fail(i32(51294), i32(46677), i32(216), i32(25899))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3588,7 +3588,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3597,7 +3597,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3640,14 +3640,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(51339), i32(46722), i32(253), i32(25975))
+	m.___assert_fail(i32(51294), i32(46677), i32(253), i32(25971))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3677,14 +3677,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(51339), i32(46722), i32(271), i32(25940))
+	m.___assert_fail(i32(51294), i32(46677), i32(271), i32(25936))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3720,14 +3720,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(51339), i32(46722), i32(291), i32(25923))
+	m.___assert_fail(i32(51294), i32(46677), i32(291), i32(25919))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3743,7 +3743,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3759,7 +3759,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3819,7 +3819,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3833,7 +3833,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3849,7 +3849,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3902,7 +3902,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3916,7 +3916,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3932,7 +3932,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4085,9 +4085,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4125,9 +4125,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4221,7 +4221,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(51135), i32(46886), i32(649), i32(37070))
+											m.___assert_fail(i32(51090), i32(46841), i32(649), i32(37066))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4288,37 +4288,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(69187), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(69183), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+69028])
+													t17 := int32(mem[uint64(uint32(i32(0)))+69024])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+69024))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+69020))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+69023])
+													t19 := int32(mem[uint64(uint32(i32(0)))+69019])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+69019))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+69015))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+68939])
+													t21 := int32(mem[uint64(uint32(i32(0)))+68935])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+68935))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+68931))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+69207])
+													t23 := int32(mem[uint64(uint32(i32(0)))+69203])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+69203))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+69199))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+69202])
+													t25 := int32(mem[uint64(uint32(i32(0)))+69198])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+69198))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+69194))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4327,16 +4327,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(69193), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(69189), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(68926), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(68922), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(39010), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(39006), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4469,11 +4469,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+38748))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+38744))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+38756))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+38752))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+38764])
+												t227 := int32(mem[uint64(uint32(i32(0)))+38760])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4525,9 +4525,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+38811))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+38807))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+38816))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+38812))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4540,10 +4540,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(38595))
+															t210 := m._strcasecmp(v2+i32(64), i32(38591))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(36836))
+																t212 := m._strcasecmp(v2+i32(64), i32(36832))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4554,10 +4554,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(38594))
+															t211 := m._strcasecmp(v2+i32(64), i32(38590))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(36835))
+																t213 := m._strcasecmp(v2+i32(64), i32(36831))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4586,7 +4586,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(38849))
+														m.___redisReaderSetError(v0, i32(4), i32(38845))
 														mem = m.memory
 														goto l4
 													}
@@ -4637,13 +4637,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+42525))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+42521))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+42533))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+42529))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+42541))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+42537))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+42549])
+												t209 := int32(mem[uint64(uint32(i32(0)))+42545])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4653,7 +4653,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(51571), v5, i32(5))
+													t181 := m._memchr(i32(51526), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4710,9 +4710,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+38796))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+38792))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+38802))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+38798))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4770,9 +4770,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+38779))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+38775))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+38787))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+38783))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4939,7 +4939,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(60600)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(60596)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -4992,9 +4992,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5042,7 +5042,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(26590), i32(46886), i32(259), i32(37824))
+																m.___assert_fail(i32(26586), i32(46841), i32(259), i32(37820))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5095,13 +5095,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+42615))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+42611))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+42623))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+42619))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+42631))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+42627))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+42638))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+42634))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5135,11 +5135,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+37962))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+37958))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+37970))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+37966))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+37976))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+37972))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5172,7 +5172,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(81632)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(81616)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5186,7 +5186,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(81632)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(81616)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5280,9 +5280,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5330,11 +5330,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+37940))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+37936))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+37948))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+37944))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+37953))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+37949))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5388,13 +5388,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+42584))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+42580))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+42592))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+42588))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+42600))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+42596))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+42606))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+42602))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5495,7 +5495,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(51211), i32(46886), i32(254), i32(37824))
+						m.___assert_fail(i32(51166), i32(46841), i32(254), i32(37820))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5539,11 +5539,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+38825))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+38821))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+38833))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+38829))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+38840))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+38836))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5601,9 +5601,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+12345))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+12341))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+12350))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+12346))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5660,7 +5660,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(26590), i32(46886), i32(259), i32(37824))
+					m.___assert_fail(i32(26586), i32(46841), i32(259), i32(37820))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5765,7 +5765,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(51211), i32(46886), i32(254), i32(37824))
+	m.___assert_fail(i32(51166), i32(46841), i32(254), i32(37820))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5941,7 +5941,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(26590), i32(46886), i32(259), i32(37824))
+			m.___assert_fail(i32(26586), i32(46841), i32(259), i32(37820))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5950,7 +5950,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(51211), i32(46886), i32(254), i32(37824))
+	m.___assert_fail(i32(51166), i32(46841), i32(254), i32(37820))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6035,14 +6035,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(69716))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(69712))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6103,7 +6103,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81632))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81616))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6129,11 +6129,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(69736))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(69732))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6228,7 +6228,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(69736))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(69732))))
 			v5 = t13
 		}
 	l12:
@@ -6299,7 +6299,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(81632)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(81616)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6313,7 +6313,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+81632))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+81616))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6322,7 +6322,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(81632)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(81616)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6566,7 +6566,7 @@ func (m *Module) _rlk_causes_add(v0, v1, v2 int32) {
 		if uint32(v2) > uint32(i32(9)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v2<<2+i32(69756))))
+		t1 := int32(load32(mem, uint32(v2<<2+i32(69752))))
 		v3 = t1
 	}
 l0:
@@ -6997,7 +6997,7 @@ l14:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(66158), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(66154), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7029,9 +7029,9 @@ l14:
 						goto l4
 					}
 					t8 := int32(load32(mem, uint32(v14)))
-					p9 := i32(69503)
+					p9 := i32(69499)
 					if t8 == i32(6) {
-						p9 = i32(69490)
+						p9 = i32(69486)
 					}
 					v18 = p9
 					v19 = v13 + i32(32)
@@ -7048,12 +7048,12 @@ l14:
 						t11 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t11))
 						t13 := v3
-						p12 := i32(69353)
+						p12 := i32(69349)
 						if v8 != 0 {
 							p12 = v18
 						}
 						store32(mem, uint64(uint32(t13))+48, uint32(p12))
-						t14 := m._rlk_append(v1, v2, i32(30885), v3+i32(48))
+						t14 := m._rlk_append(v1, v2, i32(30881), v3+i32(48))
 						mem = m.memory
 						v17 = v17 & t14
 						v8 = v8 + i32(1)
@@ -7081,7 +7081,7 @@ l14:
 						goto l7
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t17 := m._rlk_append(v1, v2, i32(39607), v3+i32(32))
+					t17 := m._rlk_append(v1, v2, i32(39603), v3+i32(32))
 					mem = m.memory
 					v17 = v17 & t17
 				}
@@ -7103,7 +7103,7 @@ l14:
 					t19 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t19))
-					t20 := m._rlk_append(v1, v2, i32(31863), v3+i32(16))
+					t20 := m._rlk_append(v1, v2, i32(31859), v3+i32(16))
 					mem = m.memory
 					v17 = v17 & t20
 				}
@@ -7118,7 +7118,7 @@ l14:
 					}
 					t21 := int32(load32(mem, uint32(v15)))
 					store32(mem, uint32(v3), uint32(t21))
-					t22 := m._rlk_append(v1, v2, i32(31863), v3)
+					t22 := m._rlk_append(v1, v2, i32(31859), v3)
 					mem = m.memory
 					if t22 != 0 {
 						goto l11
@@ -7169,7 +7169,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(35698), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(35694), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7215,7 +7215,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(30286), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(30282), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7243,7 +7243,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(70316)
+			p3 := i32(70300)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7256,7 +7256,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(12331), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(12327), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7357,7 +7357,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t36 := m._rlk_error(v7, i32(-12), i32(28730), i32(0))
+				t36 := m._rlk_error(v7, i32(-12), i32(28726), i32(0))
 				mem = m.memory
 				v9 = t36
 				goto l5
@@ -7419,7 +7419,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t49 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+272, uint32(t49))
-					t50 := m._rlk_format_key(v9, i32(36547), i32(19), i32(0))
+					t50 := m._rlk_format_key(v9, i32(36543), i32(19), i32(0))
 					mem = m.memory
 					t51 := m._rlk_calloc(v4, t50+i32(1))
 					mem = m.memory
@@ -7439,13 +7439,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t55 := m._rlk_error(v7, i32(-2), i32(12331), i32(0))
+				t55 := m._rlk_error(v7, i32(-2), i32(12327), i32(0))
 				mem = m.memory
 				v9 = t55
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(36547), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(36543), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+236, uint32(i32(0)))
 			t57 := v4
@@ -7455,9 +7455,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(70328)
+			p59 := i32(70312)
 			if v12 != 0 {
-				p59 = i32(70380)
+				p59 = i32(70364)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7601,7 +7601,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t85 != 0 {
 					goto l16
 				}
-				t86 := m._rlk_error(v7, i32(-2), i32(12331), i32(0))
+				t86 := m._rlk_error(v7, i32(-2), i32(12327), i32(0))
 				mem = m.memory
 				v9 = t86
 				goto l5
@@ -7631,7 +7631,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(51536), i32(6), i64(0), i32(69713), i32(31865), v8)
+			m._rlk_warn(v4+i32(51536), i32(6), i64(0), i32(69709), i32(31861), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8274,7 +8274,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(71978))])
 				if t0 != 0 {
-					m.___assert_fail(i32(69029), i32(46792), i32(191), i32(39470))
+					m.___assert_fail(i32(69025), i32(46747), i32(191), i32(39466))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8464,7 +8464,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(12331), i32(0))
+			t7 := m._rlk_error(v4, i32(-2), i32(12327), i32(0))
 			mem = m.memory
 			v6 = t7
 			goto l4
@@ -8712,12 +8712,12 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v7))
 					store32(mem, uint64(uint32(v5))+32, uint32(v9))
 					t61 := v5
-					p60 := i32(69713)
+					p60 := i32(69709)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(42285)
+						p60 = i32(42281)
 					}
 					store32(mem, uint64(uint32(t61))+40, uint32(p60))
-					t62 := m._rlk_error(v4, i32(-1), i32(30595), v5+i32(32))
+					t62 := m._rlk_error(v4, i32(-1), i32(0x777f), v5+i32(32))
 					mem = m.memory
 					v6 = t62
 					if v6 != 0 {
@@ -8758,7 +8758,7 @@ l0:
 			l27:
 				t66 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t66))
-				t67 := m._rlk_error(v4, i32(-1), i32(37088), v5+i32(16))
+				t67 := m._rlk_error(v4, i32(-1), i32(37084), v5+i32(16))
 				mem = m.memory
 				v6 = t67
 				if v6 != 0 {
@@ -8832,7 +8832,7 @@ l0:
 					v9 = v5 + i32(48) + v8<<2
 					store32(mem, uint32(v9), uint32(v14))
 					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(69709))
+					t75 := m._strcspn(v14, i32(69705))
 					mem = m.memory
 					v10 = v14 + t75
 					mem[uint32(v10)] = byte(i32(0))
@@ -8853,7 +8853,7 @@ l0:
 						v7 = t79
 						store32(mem, uint64(uint32(v5))+4, uint32(v9))
 						store32(mem, uint32(v5), uint32(v7))
-						t80 := m._rlk_error(v4, i32(-1), i32(31553), v5)
+						t80 := m._rlk_error(v4, i32(-1), i32(31549), v5)
 						mem = m.memory
 						v6 = t80
 					}
@@ -9082,7 +9082,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(69709))
+									t9 := m._strcspn(v8, i32(69705))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9135,7 +9135,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(23460), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(23456), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9174,7 +9174,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(37088), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(37084), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9338,7 +9338,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(45575)
+		return i32(45571)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9406,8 +9406,8 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(69808)
-		v1 = i32(37860)
+		v2 = i32(69792)
+		v1 = i32(37856)
 	l2:
 		{
 			t1 := m._strstr(v0, v1)
@@ -9421,7 +9421,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(70120)
+		v2 = i32(70104)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9446,51 +9446,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(70128)
+		v2 = i32(70112)
 		{
-			t6 := m._strstr(v0, i32(45148))
+			t6 := m._strstr(v0, i32(45144))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(70136)
-			t7 := m._strstr(v0, i32(45129))
+			v2 = i32(70120)
+			t7 := m._strstr(v0, i32(45125))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(70144)
-			t8 := m._strstr(v0, i32(42273))
+			v2 = i32(70128)
+			t8 := m._strstr(v0, i32(42269))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(70152)
-			t9 := m._strstr(v0, i32(45900))
+			v2 = i32(70136)
+			t9 := m._strstr(v0, i32(45896))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(70160)
-			t10 := m._strstr(v0, i32(42458))
+			v2 = i32(70144)
+			t10 := m._strstr(v0, i32(42454))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(70168)
-			t11 := m._strstr(v0, i32(22839))
+			v2 = i32(70152)
+			t11 := m._strstr(v0, i32(22835))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(70176)
-			t12 := m._strstr(v0, i32(29309))
+			v2 = i32(70160)
+			t12 := m._strstr(v0, i32(29305))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(70184)
-			t13 := m._strstr(v0, i32(45478))
+			v2 = i32(70168)
+			t13 := m._strstr(v0, i32(45474))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(44939))
-			p15 := i32(70200)
+			t14 := m._strstr(v0, i32(44935))
+			p15 := i32(70184)
 			if t14 != 0 {
-				p15 = i32(70192)
+				p15 = i32(70176)
 			}
 			v2 = p15
 		}
@@ -9663,14 +9663,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l11
 			}
-			t24 := m._strcspn(v7, i32(69709))
+			t24 := m._strcspn(v7, i32(69705))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(69487), v7, t24)
+			m._finish(v0, v2+i32(24), i32(69483), v7, t24)
 			mem = m.memory
 			goto l0
 		}
 	l11:
-		t25 := int32(load32(mem, uint32(v6*i32(12)+i32(70212))))
+		t25 := int32(load32(mem, uint32(v6*i32(12)+i32(70196))))
 		v7 = t25
 		{
 			{
@@ -9716,7 +9716,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 								store32(mem, uint64(uint32(v2))+20, uint32(t42))
 								t43 := int32(uint32(v5) / uint32(i32(1000)))
 								store32(mem, uint64(uint32(v2))+16, uint32(t43))
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(28431), v2+i32(16))
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(28427), v2+i32(16))
 								mem = m.memory
 								t45 := m._rlk_next_step(i32(56))
 								mem = m.memory
@@ -9875,7 +9875,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			}
 			t57 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(69366), v7, t57)
+			m._finish(v0, v2+i32(24), i32(69362), v7, t57)
 			mem = m.memory
 			goto l0
 		}
@@ -9892,10 +9892,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l28:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(69713)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(69709)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(69713)))
-		_ = m._rlk_append(v5, i32(1024), i32(30319), v2)
+		store32(mem, uint32(v2), uint32(i32(69709)))
+		_ = m._rlk_append(v5, i32(1024), i32(30315), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -9938,7 +9938,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(30319), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(30315), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain(v0, v1, v2, v3, v4, v5 int32) int32 {
@@ -10032,9 +10032,9 @@ l0:
 					if t9&i32(192) == i32(128) {
 						goto l7
 					}
-					t10 := int32(load32(mem, uint64(uint32(i32(0)))+68819))
+					t10 := int32(load32(mem, uint64(uint32(i32(0)))+68815))
 					store32(mem, uint32(v9+i32(3)), uint32(t10))
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+68816))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+68812))
 					store32(mem, uint32(v9), uint32(t11))
 					v11 = v0 + i32(10)
 					v10 = v8
@@ -10057,9 +10057,9 @@ l0:
 			}
 		l5:
 			v8 = i32(0)
-			t13 := int32(load32(mem, uint64(uint32(i32(0)))+68819))
+			t13 := int32(load32(mem, uint64(uint32(i32(0)))+68815))
 			store32(mem, uint32(v9+i32(3)), uint32(t13))
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+68816))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+68812))
 			store32(mem, uint32(v9), uint32(t14))
 			v11 = v0 + i32(10)
 			if v10 == 0 {
@@ -10095,9 +10095,9 @@ l0:
 		v8 = v10
 	l10:
 		t19 := v11
-		p18 := i32(69486)
+		p18 := i32(69482)
 		if uint32(v8) < uint32(v3) {
-			p18 = i32(69483)
+			p18 = i32(69479)
 		}
 		_ = m._strcpy(t19, p18)
 		mem = m.memory
@@ -10110,7 +10110,7 @@ l3:
 		t22 := m._redlock_strerror(i32(-8))
 		mem = m.memory
 		store32(mem, uint64(uint32(v6))+64, uint32(t22))
-		_ = m._rlk_append(v9, i32(1024), i32(31865), v6+i32(64))
+		_ = m._rlk_append(v9, i32(1024), i32(31861), v6+i32(64))
 		mem = m.memory
 		goto l16
 	default:
@@ -10118,7 +10118,7 @@ l3:
 			if v8 != 0 {
 				goto l17
 			}
-			v8 = i32(36055)
+			v8 = i32(36051)
 			goto l18
 		l17:
 			t24 := m._redlock_strerror(v8)
@@ -10127,9 +10127,9 @@ l3:
 		}
 	l18:
 		store32(mem, uint64(uint32(v6))+48, uint32(v8))
-		t25 := int32(load32(mem, uint32(v7*i32(12)+i32(70208))))
+		t25 := int32(load32(mem, uint32(v7*i32(12)+i32(70192))))
 		store32(mem, uint64(uint32(v6))+52, uint32(t25))
-		_ = m._rlk_append(v9, i32(1024), i32(31228), v6+i32(48))
+		_ = m._rlk_append(v9, i32(1024), i32(31224), v6+i32(48))
 		mem = m.memory
 		goto l16
 	case 0:
@@ -10147,7 +10147,7 @@ l3:
 					goto l20
 				}
 				store64(mem, uint64(uint32(v6))+96, uint64(v15))
-				_ = m._rlk_append(v9, i32(1024), i32(28259), v6+i32(96))
+				_ = m._rlk_append(v9, i32(1024), i32(28255), v6+i32(96))
 				mem = m.memory
 				goto l16
 			}
@@ -10166,7 +10166,7 @@ l3:
 			if t30 != i32(-4) {
 				goto l20
 			}
-			_ = m._rlk_append(v9, i32(1024), i32(25345), i32(0))
+			_ = m._rlk_append(v9, i32(1024), i32(25341), i32(0))
 			mem = m.memory
 			goto l16
 		}
@@ -10174,7 +10174,7 @@ l3:
 		t32 := m._rlk_drain_strerror(v1, v8)
 		mem = m.memory
 		store32(mem, uint64(uint32(v6))+80, uint32(t32))
-		_ = m._rlk_append(v9, i32(1024), i32(31865), v6+i32(80))
+		_ = m._rlk_append(v9, i32(1024), i32(31861), v6+i32(80))
 		mem = m.memory
 	}
 l16:
@@ -10273,7 +10273,7 @@ l16:
 				store64(mem, uint64(uint32(v6))+20, uint64(v15))
 				store32(mem, uint64(uint32(v6))+28, uint32(v8))
 				store32(mem, uint64(uint32(v6))+16, uint32(v10))
-				_ = m._rlk_append(v9, i32(1024), i32(60839), v6+i32(16))
+				_ = m._rlk_append(v9, i32(1024), i32(60835), v6+i32(16))
 				mem = m.memory
 				if v11&i32(1) != 0 {
 					goto l29
@@ -10285,7 +10285,7 @@ l16:
 				goto l23
 			}
 		l29:
-			_ = m._rlk_append(v9, i32(1024), i32(61214), i32(0))
+			_ = m._rlk_append(v9, i32(1024), i32(61210), i32(0))
 			mem = m.memory
 			goto l21
 		}
@@ -10306,7 +10306,7 @@ l16:
 		v11 = t59
 		store32(mem, uint64(uint32(v6))+4, uint32(v8))
 		store32(mem, uint32(v6), uint32(v11))
-		_ = m._rlk_append(v9, i32(1024), i32(61409), v6)
+		_ = m._rlk_append(v9, i32(1024), i32(61405), v6)
 	}
 l21:
 	if v4|v7 == 0 {
@@ -10677,25 +10677,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(22291))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(22287))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(22291))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(22287))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22291))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22291))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22291))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22291))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22291))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(22291))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(22291))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(22291))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(22287))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10731,16 +10731,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(22402), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(22398), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(43397), i32(39706))
+			t9 := m._fopen(i32(43393), i32(39702))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(22402), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(22398), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10754,7 +10754,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(54282), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(54237), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10765,7 +10765,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(31865), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(31861), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10794,51 +10794,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(30360), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(30356), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(44891), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(44887), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(22858)))
-		t25 := m._sprintf(v5, i32(54004), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(22854)))
+		t25 := m._sprintf(v5, i32(53959), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(60795))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(60791))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(44900)))
-		t27 := m._sprintf(v5, i32(54004), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(44896)))
+		t27 := m._sprintf(v5, i32(53959), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(60795))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(60791))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(35154)))
-		t29 := m._sprintf(v5, i32(54004), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(35150)))
+		t29 := m._sprintf(v5, i32(53959), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(60795))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(60791))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(32331)))
-		t31 := m._sprintf(v5, i32(54004), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(32327)))
+		t31 := m._sprintf(v5, i32(53959), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60795))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(60791))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(67096)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(30326), v1)
+		_ = m._sprintf(v5, i32(30322), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -10849,17 +10849,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(22291))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(22287))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22291))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22291))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22291))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22291))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22291))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(22287))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -11789,7 +11789,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(59760))
+			t10 := m._strstr(v14, i32(59756))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -11800,7 +11800,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+48, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(59416), v5+i32(48))
+			t12 := m._rlk_error(v4, i32(-1), i32(59412), v5+i32(48))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -11818,7 +11818,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(64)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(38426)
+						v0 = i32(38422)
 						goto l6
 					}
 				l5:
@@ -11835,7 +11835,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l19
 						}
-						t41 := m._rlk_error(v4, i32(-1), i32(22244), i32(0))
+						t41 := m._rlk_error(v4, i32(-1), i32(22240), i32(0))
 						mem = m.memory
 						v6 = t41
 						goto l1
@@ -11847,7 +11847,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(38426)
+					v0 = i32(38422)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -11868,7 +11868,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+36, uint32(v0))
 				store32(mem, uint64(uint32(v5))+32, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(31419), v5+i32(32))
+				t19 := m._rlk_error(v4, i32(-1), i32(31415), v5+i32(32))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -11928,7 +11928,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t31 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t31))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t32 := m._rlk_error(v4, i32(-1), i32(35572), v5+i32(16))
+									t32 := m._rlk_error(v4, i32(-1), i32(35568), v5+i32(16))
 									mem = m.memory
 									v6 = t32
 									if v6 == 0 {
@@ -11939,7 +11939,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(27512), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(27508), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12017,7 +12017,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l22:
-		t44 := m._rlk_error(v4, i32(-1), i32(68100), i32(0))
+		t44 := m._rlk_error(v4, i32(-1), i32(68096), i32(0))
 		v6 = t44
 	}
 l1:
@@ -12096,7 +12096,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v9+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(30225), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(30221), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l7
@@ -12108,13 +12108,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v8*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v9))
 						t14 := v5
-						p13 := i32(34500)
+						p13 := i32(34496)
 						if v2 != 0 {
-							p13 = i32(35684)
+							p13 = i32(35680)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(43197), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(43193), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l7
@@ -12124,12 +12124,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v9 = t6
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t8 := v5
-				p7 := i32(69713)
+				p7 := i32(69709)
 				if uint32(v9) > uint32(i32(1)) {
-					p7 = i32(42855)
+					p7 = i32(42851)
 				}
 				store32(mem, uint64(uint32(t8))+4, uint32(p7))
-				t9 := m._rlk_error(v4, i32(-1), i32(30787), v5)
+				t9 := m._rlk_error(v4, i32(-1), i32(30783), v5)
 				mem = m.memory
 				v6 = t9
 				goto l5
@@ -12642,7 +12642,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78888), v0)
+		t1 := m._clock_gettime(i32(78872), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12671,7 +12671,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78888), v1)
+		t1 := m._clock_gettime(i32(78872), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12692,7 +12692,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(78884), v1)
+		t1 := m._clock_gettime(i32(78868), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12734,7 +12734,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+67632, uint32(v3))
-		_ = m._clock_gettime(i32(78884), v2)
+		_ = m._clock_gettime(i32(78868), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(67120)
 		{
@@ -12755,52 +12755,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(70432))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(70432))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(70432))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(70432))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(70432))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(70432))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(70432))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(70432))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(70432))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(70432))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(70432))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(70432))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(70432))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(70432))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(70432))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(70416))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(70432))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(70416))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -12991,7 +12991,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(67664)
-		store32(mem, uint32(v18), uint32(i32(69713)))
+		store32(mem, uint32(v18), uint32(i32(69709)))
 		v19 = v17 + i32(67656)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(67648)), uint32(v15))
@@ -13008,7 +13008,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(36809)
+				v13 = i32(36805)
 				goto l5
 			}
 		l4:
@@ -13187,7 +13187,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(12298)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(12294)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		return
 	l5:
@@ -13200,7 +13200,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t4 + p3
 			t5 := int32(mem[uint64(uint32(v1))+4])
 			if t5 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(21485)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(21481)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				return
 			}
@@ -13244,7 +13244,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					goto l8
 				}
 				v3 = i32(11)
-				v2 = i32(23092)
+				v2 = i32(23088)
 				goto l9
 			}
 			t10 := int32(mem[uint32(v3+i32(652))])
@@ -13265,7 +13265,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 	l8:
 		v3 = i32(8)
-		v2 = i32(25617)
+		v2 = i32(25613)
 	l9:
 		{
 			t20 := int32(load32(mem, uint32(v4)))
@@ -13292,7 +13292,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t26 := m._rlk_clock_us()
 		mem = m.memory
 		v6 = t26
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+70456))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+70440))
 		v7 = t27
 		{
 			v3 = v5 + v2*i32(12312)
@@ -13324,7 +13324,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					if t39 == 0 {
 						goto l13
 					}
-					store32(mem, uint64(uint32(v0))+4, uint32(i32(23092)))
+					store32(mem, uint64(uint32(v0))+4, uint32(i32(23088)))
 					store32(mem, uint32(v0), uint32(i32(11)))
 					return
 				}
@@ -13374,7 +13374,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		return
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(69713)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(69709)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 }
@@ -13620,7 +13620,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(25603)
+			v8 = i32(25599)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(71908))))
 			if t9 != i32(3) {
@@ -13684,7 +13684,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+32, uint64(t6+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(68792)
-			_ = m._snprintf(v1, i32(96), i32(31868), v5+i32(32))
+			_ = m._snprintf(v1, i32(96), i32(31864), v5+i32(32))
 			mem = m.memory
 			v8 = i32(62)
 			goto l1
@@ -13719,18 +13719,18 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 				goto l2
 			}
 			v8 = i32(53)
-			v12 = i32(36672)
+			v12 = i32(36668)
 			goto l3
 		}
 	l2:
-		v9 = i32(61188)
+		v9 = i32(61184)
 		v8 = i32(54)
-		v12 = i32(36716)
+		v12 = i32(36712)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l4
 		case 1:
-			v9 = i32(42424)
+			v9 = i32(42420)
 			v8 = i32(55)
 			goto l4
 		default:
@@ -13741,20 +13741,20 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p17
 		}
 	l3:
-		v9 = i32(69713)
+		v9 = i32(69709)
 	l4:
 		store32(mem, uint32(v5+i32(16)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+4, uint32(v12))
 		t18 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+8, uint64(t18+i64(1)))
 		t20 := v5
-		p19 := i32(69293)
+		p19 := i32(69289)
 		if v11 != 0 {
-			p19 = i32(69713)
+			p19 = i32(69709)
 		}
 		store32(mem, uint32(t20), uint32(p19))
 		v1 = v1 + v2*i32(96) + i32(68792)
-		_ = m._snprintf(v1, i32(96), i32(30890), v5)
+		_ = m._snprintf(v1, i32(96), i32(30886), v5)
 		mem = m.memory
 	}
 l1:
@@ -14770,7 +14770,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(51536), i32(7), i64(0), i32(69713), i32(29151), i32(0))
+		m._rlk_warn(v0+i32(51536), i32(7), i64(0), i32(69709), i32(29147), i32(0))
 	}
 l0:
 	return v2
@@ -14804,12 +14804,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(69713)
+				p6 := i32(69709)
 				if t5 != 0 {
-					p6 = i32(61040)
+					p6 = i32(61036)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(30512), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(30508), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -14820,7 +14820,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(45344), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(45340), i32(0))
 			}
 		}
 	l3:
@@ -14949,12 +14949,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(23588), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(23584), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(28946), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(28942), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -14974,7 +14974,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(31571), v7)
+				_ = m._rlk_error(v6, v1, i32(31567), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15223,11 +15223,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(47022)))
+			store32(mem, uint32(v2), uint32(i32(46977)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(68792)
-			_ = m._snprintf(v0, i32(96), i32(28276), v2)
+			_ = m._snprintf(v0, i32(96), i32(28272), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15247,9 +15247,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(30365)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(30361)))
 		v0 = v3 + v4*i32(96) + i32(68792)
-		_ = m._snprintf(v0, i32(96), i32(28276), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(28272), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15639,147 +15639,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(37526)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(60217)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(37526)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(37522)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(60213)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(37522)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(34737)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(69525), v4+i32(320))
+		m._put(v4+i32(480), i32(69521), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37526), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37522), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(37541)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(60475)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(37541)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(37537)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(60471)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(37537)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(34737)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(69525), v4+i32(304))
+		m._put(v4+i32(480), i32(69521), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37541), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37537), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(34741)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(37642)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(60119)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(37642)))
-		m._put(v4+i32(480), i32(69525), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(34737)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(37638)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(60115)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(37638)))
+		m._put(v4+i32(480), i32(69521), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(37642), i32(0), i32(36048), i32(44875), t6)
+		m._line(v4+i32(480), i32(37638), i32(0), i32(36044), i32(44871), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(37642), i32(0), i32(36048), i32(36949), t7)
+		m._line(v4+i32(480), i32(37638), i32(0), i32(36044), i32(36945), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(37642), i32(0), i32(36048), i32(39206), t8)
+		m._line(v4+i32(480), i32(37638), i32(0), i32(36044), i32(0x9922), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(34741)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(37554)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(60389)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(37554)))
-		m._put(v4+i32(480), i32(69525), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(34737)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(37550)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(60385)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(37550)))
+		m._put(v4+i32(480), i32(69521), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(37554), i32(0), i32(0x5551), i32(23908), t9)
+		m._line(v4+i32(480), i32(37550), i32(0), i32(21837), i32(23904), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(37554), i32(0), i32(0x5551), i32(41425), t10)
+		m._line(v4+i32(480), i32(37550), i32(0), i32(21837), i32(41421), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(37554), i32(0), i32(0x5551), i32(28921), t11)
+		m._line(v4+i32(480), i32(37550), i32(0), i32(21837), i32(28917), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(37744)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(60339)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(37744)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(37740)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(60335)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(37740)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(34737)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(69525), v4+i32(256))
+		m._put(v4+i32(480), i32(69521), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37744), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37740), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(37728)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(59908)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(37728)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(37724)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(59904)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(37724)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(34737)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(69525), v4+i32(240))
+		m._put(v4+i32(480), i32(69521), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37728), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37724), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(34741)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(37627)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(60246)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(37627)))
-		m._put(v4+i32(480), i32(69525), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(34737)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(37623)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(60242)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(37623)))
+		m._put(v4+i32(480), i32(69521), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(37627), i32(0), i32(41575), i32(37839), t14)
+		m._line(v4+i32(480), i32(37623), i32(0), i32(41571), i32(37835), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(37627), i32(0), i32(41575), i32(45745), t15)
+		m._line(v4+i32(480), i32(37623), i32(0), i32(41571), i32(45741), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(37670)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(60458)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(37670)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(37666)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(60454)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(37666)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(34737)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(69525), v4+i32(208))
+		m._put(v4+i32(480), i32(69521), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37670), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37666), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(37657)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(60180)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(37657)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(34741)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(37653)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(60176)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(37653)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(34737)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(69525), v4+i32(192))
+		m._put(v4+i32(480), i32(69521), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(37657), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(37653), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(28662)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(59973)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(28662)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(42495)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(28658)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(59969)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(28658)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(42491)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(69525), v4+i32(176))
+		m._put(v4+i32(480), i32(69521), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(28662), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(28658), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(44869)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(60435)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(44869)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(42495)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(44865)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(60431)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(44865)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(42491)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(69525), v4+i32(160))
+		m._put(v4+i32(480), i32(69521), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(44869), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(44865), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(38369)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(59772)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(38369)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(42495)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(38365)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(59768)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(38365)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(42491)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(69525), v4+i32(144))
+		m._put(v4+i32(480), i32(69521), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(38369), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(38365), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(27176)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(60534)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(27176)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(42495)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(27172)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(60530)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(27172)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(42491)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(69525), v4+i32(128))
+		m._put(v4+i32(480), i32(69521), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(27176), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(27172), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -15787,11 +15787,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(35690)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(59830)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(35690)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(42495)))
-		m._put(v4+i32(480), i32(69525), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(35686)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(59826)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(35686)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(42491)))
+		m._put(v4+i32(480), i32(69521), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -15847,7 +15847,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(35690), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(35686), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -15857,11 +15857,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(42495)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(39059)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(60013)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(39059)))
-		m._put(v4+i32(480), i32(69525), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(42491)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(39055)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(60009)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(39055)))
+		m._put(v4+i32(480), i32(69521), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -15882,7 +15882,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(39059), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(39055), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -15894,11 +15894,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(42495)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(39059)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(60013)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(39059)))
-		m._put(v4+i32(480), i32(69525), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(42491)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(39055)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(60009)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(39055)))
+		m._put(v4+i32(480), i32(69521), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -15906,21 +15906,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(70532))))
+			t46 := int32(load32(mem, uint32(v2+i32(70516))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(70528))))
+			t47 := int32(load32(mem, uint32(v2+i32(70512))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(70536))))
+			t49 := int32(load32(mem, uint32(v2+i32(70520))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(69525), v4+i32(64))
+			m._put(v4+i32(480), i32(69521), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(70540)
+			v7 = v2 + i32(70524)
 			v2 = i32(0)
 		l12:
 			{
@@ -15941,11 +15941,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(37175)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(30139)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(60066)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(30139)))
-			m._put(v4+i32(480), i32(69525), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(37171)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(30135)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(60062)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(30135)))
+			m._put(v4+i32(480), i32(69521), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -15965,9 +15965,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+38603])
+							t57 := int32(mem[uint64(uint32(i32(0)))+38599])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+38599))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+38595))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -15978,12 +15978,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(22406), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(22402), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(25765), t62, i32(42467), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(25761), t62, i32(42463), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -15991,7 +15991,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(36920), i32(0))
+				m._put(v4+i32(480), i32(36916), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16003,10 +16003,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(69506), v4+i32(16))
+				m._put(v4+i32(480), i32(69502), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(23370), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(23366), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16020,11 +16020,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(37175)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(30139)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(60066)))
-		store32(mem, uint32(v4), uint32(i32(30139)))
-		m._put(v4+i32(480), i32(69525), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(37171)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(30135)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(60062)))
+		store32(mem, uint32(v4), uint32(i32(30135)))
+		m._put(v4+i32(480), i32(69521), v4)
 		mem = m.memory
 	}
 l1:
@@ -16101,7 +16101,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(47039)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(46994)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16152,7 +16152,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(69519), v6)
+	m._put(v0, i32(69515), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16162,15 +16162,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(23908)))
+	store32(mem, uint32(v4), uint32(i32(23904)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(42951)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(42947)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(12101)
+	v6 = i32(12097)
 	v1 = i32(0)
 l10:
 	{
@@ -16260,7 +16260,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(69211)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(69207)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16358,7 +16358,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(69212)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(69208)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16373,7 +16373,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(60801)
+		v6 = i32(60797)
 	}
 l0:
 	{
@@ -16408,9 +16408,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(69504)
+		p77 := i32(69500)
 		if v3 != 0 {
-			p77 = i32(69214)
+			p77 = i32(69210)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16495,7 +16495,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(70497))])
+					t3 := int32(mem[uint32(v8<<3+i32(70481))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16526,7 +16526,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(70500))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(70484))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16580,9 +16580,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(70464))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(70448))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(70464))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(70448))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16616,14 +16616,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(36846)
+			v6 = i32(36842)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(47479)
+				p34 := i32(47434)
 				if v8 == i32(34) {
-					p34 = i32(69208)
+					p34 = i32(69204)
 				}
 				v6 = p34
 				fallthrough
@@ -16678,14 +16678,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(28552)
+	v3 = i32(28548)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+67085])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(41784)
+		v3 = i32(41780)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -16693,7 +16693,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(41753)
+			p4 = i32(41749)
 		}
 		v3 = p4
 	}
@@ -16707,7 +16707,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(45022), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(45018), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -16716,7 +16716,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(51536), i32(4), i64(0), v3, i32(31865), v2)
+		m._rlk_warn(v0+i32(51536), i32(4), i64(0), v3, i32(31861), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -16774,7 +16774,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(76400)
+				v6 = i32(76384)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -16794,7 +16794,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(69334))
+							t11 := m._strstr(v4, i32(69330))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -16808,12 +16808,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(26577)
+						p14 := i32(26573)
 						if v5 != 0 {
-							p14 = i32(50891)
+							p14 = i32(50846)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(31148), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(31144), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -16833,7 +16833,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(31865), v3)
+			t17 := m._rlk_error(v2, v8, i32(31861), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -16934,7 +16934,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(36078), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(36074), i32(0))
 		v9 = t32
 	}
 l8:
@@ -16984,7 +16984,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(41238), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(41234), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17085,7 +17085,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(36078), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(36074), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17120,7 +17120,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(76400)
+	v4 = i32(76384)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17170,13 +17170,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(69713)
+			p10 := i32(69709)
 			if v5 != 0 {
-				p10 = i32(69503)
+				p10 = i32(69499)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(30885), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(30881), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17192,7 +17192,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(49194), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(49149), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17209,7 +17209,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(28094), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(28090), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17246,13 +17246,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(69713)
+		p25 := i32(69709)
 		if v5 != 0 {
-			p25 = i32(69503)
+			p25 = i32(69499)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(30885), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(30881), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17274,14 +17274,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(46085)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(46081)))
 		t30 := v2
-		p29 := i32(69713)
+		p29 := i32(69709)
 		if v4 != 0 {
-			p29 = i32(69487)
+			p29 = i32(69483)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(30885), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(30881), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17294,7 +17294,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(30908), v2)
+	_ = m._snprintf(v0, i32(64), i32(30904), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17366,7 +17366,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(77840)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(77824)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17415,7 +17415,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(76400)
+	v4 = i32(76384)
 	mem := m.memory
 	{
 	l3:
@@ -17430,7 +17430,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(31865), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(31861), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17461,13 +17461,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(28366), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(28362), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(76400)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(76384)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(31865), v2)
+			_ = m._snprintf(v0, i32(128), i32(31861), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17520,23 +17520,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+76400))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+76384))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+61366))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+61362))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+61358))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+61354))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+61350))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+61346))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+61342))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+61338))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+61334))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+61330))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+61326))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+61322))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+61318))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+61314))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17547,19 +17547,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+76400))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+76384))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+28808))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+28804))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+28800))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+28796))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+28792))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+28788))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+28784))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+28780))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+28776))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+28772))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17606,15 +17606,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(32262)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(32258)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+45954))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+45950))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+45946))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+45942))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+45938))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+45934))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+45930))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+45926))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17636,33 +17636,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(41725)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(41721)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+35363))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+35359))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+35355))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+35351))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+35347))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+35343))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(76400)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(76384)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+30131))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+30127))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+30126))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+30122))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+30118))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+30114))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+30110))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+30106))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+30102))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+30098))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+30094))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+30090))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -17671,7 +17671,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(77840)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(77824)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -17713,7 +17713,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(12359), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(12355), i32(0))
 		v3 = t5
 	}
 l0:
@@ -17725,7 +17725,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(77840)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(77824)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -17767,7 +17767,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(12359), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(12355), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -17799,7 +17799,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(31571), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(31567), v3)
 		v1 = t10
 	}
 l3:
@@ -17819,7 +17819,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l0
 				}
-				v3 = i32(12429)
+				v3 = i32(12425)
 				t1 := int32(load32(mem, uint32(v1)))
 				v4 = t1
 				if uint32(v4) < uint32(i32(4)) {
@@ -17860,7 +17860,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v1 == 0 {
 					goto l3
 				}
-				v3 = i32(28746)
+				v3 = i32(28742)
 				t7 := int32(load32(mem, uint64(uint32(v0))+32))
 				v4 = t7
 				if uint32(v4+i32(-65)) < uint32(i32(-64)) {
@@ -17870,16 +17870,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v4 != i32(14) {
 						goto l4
 					}
-					t8 := m._memcmp(v1, i32(45560), i32(14))
+					t8 := m._memcmp(v1, i32(45556), i32(14))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					v3 = i32(35181)
+					v3 = i32(35177)
 					goto l1
 				}
 			l4:
-				v3 = i32(35245)
+				v3 = i32(35241)
 				t9 := int32(mem[uint64(uint32(v0))+60])
 				if t9 != 0 {
 					goto l1
@@ -17891,7 +17891,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t10 == 0 {
 				goto l5
 			}
-			v3 = i32(35367)
+			v3 = i32(35363)
 			t11 := int32(mem[uint64(uint32(v0))+25])
 			if t11 == 0 {
 				goto l5
@@ -17901,7 +17901,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t12 := int32(load32(mem, uint64(uint32(v0))+56))
 		v1 = t12
 		store32(mem, uint32(v2), uint32(v3))
-		t13 := m._rlk_error(v1, i32(-1), i32(31865), v2)
+		t13 := m._rlk_error(v1, i32(-1), i32(31861), v2)
 		v1 = t13
 	}
 l5:
@@ -17924,7 +17924,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(29962), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(29958), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -17956,7 +17956,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(28358), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(28354), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -17989,16 +17989,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(76400)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(76384)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(31537), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(31533), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(31571), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(31567), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18009,7 +18009,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(31865), v2)
+		_ = m._rlk_error(v1, v0, i32(31861), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18025,7 +18025,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(51090), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(51045), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18077,7 +18077,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(51556))
+						t10 := m._rlk_environment_get(i32(51511))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18086,12 +18086,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(42231), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(42227), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(38576)
+						v6 = i32(38572)
 						goto l5
 					}
 				l5:
@@ -18113,7 +18113,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18136,7 +18136,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(37185)
+						v1 = i32(37181)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18152,7 +18152,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18173,9 +18173,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(37985)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(37981)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18202,7 +18202,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18212,7 +18212,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18226,9 +18226,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(53707)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(53662)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18245,7 +18245,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18276,10 +18276,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(76400)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(76384)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(31537), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(31533), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18287,7 +18287,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(31571), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(31567), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18296,7 +18296,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(31571), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(31567), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18356,7 +18356,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(49339))
+				t62 := m._rlk_environment_get(i32(49294))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18369,7 +18369,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(49339)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(49294)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18385,7 +18385,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(60706)
+								v1 = i32(60702)
 								goto l27
 							}
 						l28:
@@ -18398,7 +18398,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(31850), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(31846), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18417,16 +18417,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(29328)))
-						t73 := m._rlk_error(v2, i32(-1), i32(42147), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(29324)))
+						t73 := m._rlk_error(v2, i32(-1), i32(42143), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(29328)))
-					t74 := m._rlk_error(v2, i32(-1), i32(49213), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(29324)))
+					t74 := m._rlk_error(v2, i32(-1), i32(49168), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18474,7 +18474,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(31399), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(31395), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18623,7 +18623,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(29847), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(29843), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -18674,7 +18674,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(42942)
+					v3 = i32(42938)
 					goto l0
 				}
 			l1:
@@ -18688,7 +18688,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(31571), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(31567), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -18792,18 +18792,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(30070)
+			p1 := i32(30066)
 			if v0 != 0 {
-				p1 = i32(22562)
+				p1 = i32(22558)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(51105), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(51060), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(30070), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(30066), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -18825,7 +18825,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(22528), i32(0))
+		_ = m._snprintf(v3, v4, i32(22524), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -18844,7 +18844,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(12331), i32(0))
+						_ = m._snprintf(v3, v4, i32(12327), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -18853,9 +18853,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(76400)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(76384)+i32(328))))
 					v12 = t8
-					v13 = i32(76400) + i32(4)
+					v13 = i32(76384) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -18914,7 +18914,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											v2 = i32(0)
 											v19 = i32(0)
 											{
-												t17 := m._strncmp(v1, i32(23085), i32(6))
+												t17 := m._strncmp(v1, i32(23081), i32(6))
 												mem = m.memory
 												if t17 != 0 {
 													goto l10
@@ -18946,7 +18946,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(60782), i32(2))
+											t22 := m._strncmp(v1, i32(60778), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19028,7 +19028,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(60763), i32(8))
+																				t35 := m._strncmp(v20, i32(60759), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19095,9 +19095,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(59226)
+										p40 := i32(59222)
 										if t39 != 0 {
-											p40 = i32(59432)
+											p40 = i32(59428)
 										}
 										v1 = p40
 										goto l30
@@ -19106,14 +19106,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(59432)
+										v1 = i32(59428)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(69713)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(69713)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(69709)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(69709)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30849), v5+i32(256))
+									_ = m._snprintf(v3, v4, i32(30845), v5+i32(256))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19127,11 +19127,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								case 2:
 									goto l32
 								default:
-									store32(mem, uint64(uint32(v5))+12, uint32(i32(30984)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(69713)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(69713)))
+									store32(mem, uint64(uint32(v5))+12, uint32(i32(30980)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(69709)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(69709)))
 									store32(mem, uint32(v5), uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30849), v5)
+									_ = m._snprintf(v3, v4, i32(30845), v5)
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19155,9 +19155,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(42951)
+										p44 := i32(42947)
 										if v1 == i32(24) {
-											p44 = i32(30070)
+											p44 = i32(30066)
 										}
 										v20 = p44
 									}
@@ -19240,7 +19240,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															case 0, 2:
 																goto l55
 															default:
-																v17 = i32(39096)
+																v17 = i32(39092)
 																v19 = v16 + v2
 																t62 := int32(mem[uint32(v19)])
 																if t62 == 0 {
@@ -19313,7 +19313,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		if v2 == i32(59) {
 																			goto l65
 																		}
-																		v17 = i32(39118)
+																		v17 = i32(39114)
 																		goto l57
 																	}
 																	v2 = v2 + v18
@@ -19372,7 +19372,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																if t79 != 0 {
 																	goto l69
 																}
-																v17 = i32(38766)
+																v17 = i32(38762)
 																goto l57
 															}
 														l69:
@@ -19449,7 +19449,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(41796)
+																			v17 = i32(41792)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19459,11 +19459,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																			goto l72
 																		}
-																		v17 = i32(38115)
+																		v17 = i32(38111)
 																		goto l72
 																	}
 																}
-																v17 = i32(22704)
+																v17 = i32(22700)
 																goto l72
 															}
 														l70:
@@ -19484,7 +19484,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(76400)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(76384)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19514,7 +19514,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(41796)
+																		v17 = i32(41792)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19524,7 +19524,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																		goto l26
 																	}
-																	v17 = i32(38115)
+																	v17 = i32(38111)
 																	goto l57
 																}
 															}
@@ -19538,14 +19538,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(76400)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(76384)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(42951)
+													p109 := i32(42947)
 													if v21 == i32(24) {
-														p109 = i32(30070)
+														p109 = i32(30066)
 													}
 													v1 = p109
 												}
@@ -19556,12 +19556,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(69713)
+												p111 := i32(69709)
 												if v2 != 0 {
-													p111 = i32(69487)
+													p111 = i32(69483)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
-												_ = m._snprintf(v3, v4, i32(30849), v5+i32(192))
+												_ = m._snprintf(v3, v4, i32(30845), v5+i32(192))
 												mem = m.memory
 												v1 = i32(0)
 												goto l1
@@ -19619,20 +19619,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(42951)
+											p54 := i32(42947)
 											if v21 == i32(24) {
-												p54 = i32(30070)
+												p54 = i32(30066)
 											}
 											v1 = p54
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(69713)
+											p57 := i32(69709)
 											if t56 != 0 {
-												p57 = i32(69487)
+												p57 = i32(69483)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
-											_ = m._snprintf(v3, v4, i32(30849), v5+i32(176))
+											_ = m._snprintf(v3, v4, i32(30845), v5+i32(176))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19649,11 +19649,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(50897)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(69713)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(69713)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(50852)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(69709)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(69709)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(30849), v5+i32(224))
+									_ = m._snprintf(v3, v4, i32(30845), v5+i32(224))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19710,10 +19710,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(69487)))
-								store32(mem, uint64(uint32(v5))+244, uint32(i32(30070)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(69483)))
+								store32(mem, uint64(uint32(v5))+244, uint32(i32(30066)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
-								_ = m._snprintf(v3, v4, i32(30849), v5+i32(240))
+								_ = m._snprintf(v3, v4, i32(30845), v5+i32(240))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19748,23 +19748,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(47866)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(47821)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(42951)
+								p127 := i32(42947)
 								if v2 != 0 {
-									p127 = i32(30070)
+									p127 = i32(30066)
 								}
 								v1 = p127
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(69713)
+								p130 := i32(69709)
 								if t129 != 0 {
-									p130 = i32(69487)
+									p130 = i32(69483)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
-								_ = m._snprintf(v3, v4, i32(30849), v5+i32(80))
+								_ = m._snprintf(v3, v4, i32(30845), v5+i32(80))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19783,22 +19783,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(76400)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(76384)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
 											t145 := int32(load32(mem, uint32(v0+i32(552))))
 											v19 = t145
-											store32(mem, uint64(uint32(v5))+44, uint32(i32(35773)))
+											store32(mem, uint64(uint32(v5))+44, uint32(i32(35769)))
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(69713)
+											p146 := i32(69709)
 											if v2 != 0 {
-												p146 = i32(69487)
+												p146 = i32(69483)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
-											_ = m._snprintf(v3, v4, i32(30849), v5+i32(32))
+											_ = m._snprintf(v3, v4, i32(30845), v5+i32(32))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19806,22 +19806,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(76400)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(76384)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
 										t139 := int32(load32(mem, uint32(v0+i32(548))))
 										v19 = t139
-										store32(mem, uint64(uint32(v5))+60, uint32(i32(35754)))
+										store32(mem, uint64(uint32(v5))+60, uint32(i32(35750)))
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(69713)
+										p140 := i32(69709)
 										if v2 != 0 {
-											p140 = i32(69487)
+											p140 = i32(69483)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
-										_ = m._snprintf(v3, v4, i32(30849), v5+i32(48))
+										_ = m._snprintf(v3, v4, i32(30845), v5+i32(48))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -19838,26 +19838,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(76400)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(76384)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
 										t154 := int32(load32(mem, uint32(v0+i32(560))))
 										t156 := v5
-										p155 := i32(23955)
+										p155 := i32(23951)
 										if t154 != 0 {
-											p155 = i32(37270)
+											p155 = i32(37266)
 										}
 										store32(mem, uint64(uint32(t156))+28, uint32(p155))
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(69713)
+										p157 := i32(69709)
 										if v19 != 0 {
-											p157 = i32(69487)
+											p157 = i32(69483)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
-										_ = m._snprintf(v3, v4, i32(30849), v5+i32(16))
+										_ = m._snprintf(v3, v4, i32(30845), v5+i32(16))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -19869,7 +19869,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+64, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(31865), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(31861), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19880,25 +19880,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(42951)
+				p161 := i32(42947)
 				if v19 == i32(24) {
-					p161 = i32(30070)
+					p161 = i32(30066)
 				}
 				v1 = p161
 			}
 		l47:
 			t162 := int32(mem[uint32(v1)])
 			v2 = t162
-			store32(mem, uint64(uint32(v5))+220, uint32(i32(41363)))
+			store32(mem, uint64(uint32(v5))+220, uint32(i32(41359)))
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(69713)
+			p163 := i32(69709)
 			if v2 != 0 {
-				p163 = i32(69487)
+				p163 = i32(69483)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
-			_ = m._snprintf(v3, v4, i32(30849), v5+i32(208))
+			_ = m._snprintf(v3, v4, i32(30845), v5+i32(208))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -19917,15 +19917,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(42951)
+						p167 := i32(42947)
 						if v1 == i32(24) {
-							p167 = i32(30070)
+							p167 = i32(30066)
 						}
 						v9 = p167
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(76400)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(76384)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20071,20 +20071,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70672)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70656)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70672)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(70656)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
-			v20 = i32(30070)
-			v0 = i32(69713)
+			v20 = i32(30066)
+			v0 = i32(69709)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(76400)+v1)))
+				t188 := int32(load32(mem, uint32(i32(76384)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20094,9 +20094,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t189
 				store32(mem, uint64(uint32(v5))+132, uint32(v20))
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
-				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(30885), v5+i32(128))
+				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(30881), v5+i32(128))
 				mem = m.memory
-				v0 = i32(69503)
+				v0 = i32(69499)
 				v20 = v19
 			}
 		l111:
@@ -20108,33 +20108,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t191
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
-			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(31391), v5+i32(112))
+			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(31387), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(69713)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(69713)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(69709)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(69709)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
-			_ = m._snprintf(v3, v4, i32(30849), v5+i32(96))
+			_ = m._snprintf(v3, v4, i32(30845), v5+i32(96))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(53889), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(53844), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(69713)
+		p196 := i32(69709)
 		if v1 != 0 {
-			p196 = i32(69487)
+			p196 = i32(69483)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
-		_ = m._snprintf(v3, v4, i32(30849), v5+i32(144))
+		_ = m._snprintf(v3, v4, i32(30845), v5+i32(144))
 		v1 = i32(0)
 	}
 l1:
@@ -21866,7 +21866,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(71056)))
+		store32(mem, uint32(v7), uint32(i32(71040)))
 		store32(mem, uint64(uint32(v7))+120, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21965,7 +21965,7 @@ l0:
 		v6 = v0 + v1*i32(24)
 		t9 := int32(mem[uint32(v6+i32(145))])
 		if t9 != 0 {
-			m.___assert_fail(i32(44990), i32(46703), i32(403), i32(37908))
+			m.___assert_fail(i32(44986), i32(46658), i32(403), i32(37904))
 			panic("unreachable")
 		}
 		t10 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22318,7 +22318,7 @@ l0:
 		t13 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t13
 		if v4 == 0 {
-			m.___assert_fail(i32(28072), i32(46703), i32(46), i32(36617))
+			m.___assert_fail(i32(28068), i32(46658), i32(46), i32(36613))
 			panic("unreachable")
 		}
 		t14 := v0
@@ -22424,7 +22424,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t18 := int32(mem[uint32(v2+i32(-5))])
 					if t18 != 0 {
-						m.___assert_fail(i32(44990), i32(46703), i32(403), i32(37908))
+						m.___assert_fail(i32(44986), i32(46658), i32(403), i32(37904))
 						panic("unreachable")
 					}
 					t19 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22451,7 +22451,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t26 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t26
 		if v2 == 0 {
-			m.___assert_fail(i32(28072), i32(46703), i32(46), i32(36617))
+			m.___assert_fail(i32(28068), i32(46658), i32(46), i32(36613))
 			panic("unreachable")
 		}
 		t27 := v0
@@ -22754,7 +22754,7 @@ l1:
 		t12 := int32(load32(mem, uint32(v1+i32(-96))))
 		v0 = t12
 		if v0 == 0 {
-			m.___assert_fail(i32(28072), i32(46703), i32(46), i32(36617))
+			m.___assert_fail(i32(28068), i32(46658), i32(46), i32(36613))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-128)
@@ -23595,7 +23595,7 @@ l23:
 		}
 		v6 = p50
 		if uint32(t51) < uint32(v6) {
-			m.___assert_fail(i32(28072), i32(46703), i32(46), i32(36617))
+			m.___assert_fail(i32(28068), i32(46658), i32(46), i32(36613))
 			panic("unreachable")
 		}
 		t52 := v0
@@ -24798,7 +24798,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(58995), i32(46757), i32(131), i32(24005))
+			m.___assert_fail(i32(58991), i32(46712), i32(131), i32(24001))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -24850,7 +24850,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(22115), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(22111), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -25185,7 +25185,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(51033), i32(46757), i32(208), i32(37918))
+		m.___assert_fail(i32(50988), i32(46712), i32(208), i32(37914))
 		panic("unreachable")
 	}
 l0:
@@ -28198,7 +28198,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v1))+308))
 		store32(mem, uint64(uint32(v1))+308, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(71064)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(71048)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -28636,7 +28636,7 @@ l1:
 					mem = m.memory
 				}
 			l26:
-				m._rlk_node_down(v10, i32(71260))
+				m._rlk_node_down(v10, i32(71244))
 				mem = m.memory
 			}
 		l25:
@@ -28686,7 +28686,7 @@ l1:
 								store32(mem, uint32(v2), uint32(v17+i32(1)))
 								store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 								store32(mem, uint64(uint32(v2))+8, uint32(v13))
-								m._rlk_trace(v16, i32(22358), v2)
+								m._rlk_trace(v16, i32(22354), v2)
 								mem = m.memory
 								store64(mem, uint32(v10+i32(1440)), uint64(i64(0)))
 								{
@@ -28713,7 +28713,7 @@ l1:
 										m._rlk_retry_reset(v10 + i32(168))
 										mem = m.memory
 										mem[uint64(uint32(v10))+13] = byte(i32(0))
-										m._rlk_node_down(v10, i32(71456))
+										m._rlk_node_down(v10, i32(71440))
 										mem = m.memory
 										goto l32
 									case 0:
@@ -29163,7 +29163,7 @@ l1:
 					t197 := v9
 					v8 = t196 + i32(1)
 					store32(mem, uint64(uint32(t197))+308, uint32(v8))
-					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(71652)), uint32(i32(196)))
+					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(71636)), uint32(i32(196)))
 				}
 			l61:
 				v4 = i64(1)
@@ -30085,15 +30085,15 @@ l1:
 		t62 := int32(load32(mem, uint64(uint32(v0))+4))
 		v6 = t62
 		t64 := v3 + i32(16)
-		p63 := i32(69713)
+		p63 := i32(69709)
 		if uint64(v8) < uint64(v9) {
-			p63 = i32(12574)
+			p63 = i32(12570)
 		}
 		store32(mem, uint32(t64), uint32(p63))
 		t65 := int64(uint64(v9-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t65))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(30475), v3)
+		m._rlk_trace(v1, i32(30471), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+160] = byte(i32(0))
 		v9 = i64(-1)
@@ -30235,7 +30235,7 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		v1 = t18
 		t19 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t19+i32(1)))
-		m._rlk_trace(v1, i32(28810), v2)
+		m._rlk_trace(v1, i32(28806), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+152, uint64(i64(-1)))
 		{
@@ -30658,7 +30658,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+14] = byte(v5)
-	v4 = i32(69713)
+	v4 = i32(69709)
 	{
 		if v5 != 0 {
 			goto l0
@@ -30685,13 +30685,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(22428), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(22424), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(31865), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(31861), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(520)
@@ -30735,7 +30735,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(31865), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(31861), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -30805,7 +30805,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+648, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(652), i32(192), i32(31865), v3+i32(16))
+			_ = m._snprintf(v0+i32(652), i32(192), i32(31861), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -30820,7 +30820,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+16, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(652), i32(192), i32(22970), v3)
+		_ = m._snprintf(v0+i32(652), i32(192), i32(22966), v3)
 		mem = m.memory
 	}
 l11:
@@ -32515,7 +32515,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(28259), v2)
+	m._rlk_trace(v5, i32(28255), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -34309,7 +34309,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		v8 = t35
 		t36 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t36+i32(1)))
-		m._rlk_trace(v8, i32(22863), v2)
+		m._rlk_trace(v8, i32(22859), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -35320,7 +35320,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(45917), i32(46776), i32(205), i32(42897))
+		m.___assert_fail(i32(45913), i32(46731), i32(205), i32(42893))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -36124,7 +36124,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(58969), i32(46740), i32(133), i32(42882))
+			m.___assert_fail(i32(58965), i32(46695), i32(133), i32(42878))
 			panic("unreachable")
 		}
 		{
@@ -36782,7 +36782,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(23393), i32(46829), i32(315), i32(32335))
+			m.___assert_fail(i32(23389), i32(46784), i32(315), i32(32331))
 			panic("unreachable")
 		}
 		{
@@ -36858,7 +36858,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				v6 = t17
 				t18 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t18+i32(1)))
-				m._rlk_trace(v6, i32(36627), v4+i32(32))
+				m._rlk_trace(v6, i32(36623), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l4
@@ -36901,7 +36901,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1232, uint32(t25))
 					t26 := int64(load64(mem, uint64(uint32(v2))+36))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t26, i64(32))))
-					_ = m._snprintf(v0+i32(1236), i32(192), i32(30360), v4+i32(16))
+					_ = m._snprintf(v0+i32(1236), i32(192), i32(30356), v4+i32(16))
 					mem = m.memory
 					goto l7
 				}
@@ -36925,7 +36925,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+648, uint32(t31))
 				t32 := int64(load64(mem, uint64(uint32(v2))+36))
 				store64(mem, uint32(v4), uint64(i64_rotl(t32, i64(32))))
-				_ = m._snprintf(v0+i32(652), i32(192), i32(30360), v4)
+				_ = m._snprintf(v0+i32(652), i32(192), i32(30356), v4)
 				mem = m.memory
 				goto l10
 			}
@@ -37181,11 +37181,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(69713)
+			v5 = i32(69709)
 			goto l9
 		}
 	l8:
-		v5 = i32(69428)
+		v5 = i32(69424)
 		t27 := int32(mem[uint64(uint32(v0))+15])
 		if t27 != 0 {
 			goto l9
@@ -37209,7 +37209,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(652)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(30865), v3)
+	m._rlk_trace(v10, i32(30861), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+14])
@@ -37698,7 +37698,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(31578), v2)
+	m._rlk_trace(v3, i32(31574), v2)
 	mem = m.memory
 	v6 = i64(0)
 	v7 = i32(0)
@@ -37833,7 +37833,7 @@ l0:
 			v5 = t26
 			t27 := int32(load32(mem, uint32(v5)))
 			t28 := int32(load32(mem, uint64(uint32(t27))+4))
-			m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(71848))
+			m.t0[uint(t28)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(71832))
 			mem = m.memory
 			t29 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t29)*i32(24)
@@ -37976,7 +37976,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(71848))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(71832))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -38164,7 +38164,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t29
 					t30 := int32(load32(mem, uint32(v5)))
 					t31 := int32(load32(mem, uint64(uint32(t30))+4))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72096))
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72080))
 					mem = m.memory
 					t32 := int32(mem[uint64(uint32(v3))+22])
 					v12 = v3 + (i32(0)-t32)*i32(24)
@@ -38212,7 +38212,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					t44 := int32(load32(mem, uint32(v12+i32(16))))
 					store32(mem, uint64(uint32(t43))+4, uint32(t44))
 					store32(mem, uint32(v2), uint32(v5+i32(1)))
-					m._rlk_trace(v12, i32(28329), v2)
+					m._rlk_trace(v12, i32(28325), v2)
 					mem = m.memory
 					t45 := int32(load32(mem, uint32(v0)))
 					v5 = t45
@@ -38232,7 +38232,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t50
 				t51 := int32(load32(mem, uint32(v5)))
 				t52 := int32(load32(mem, uint64(uint32(t51))+4))
-				m.t0[uint(t52)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72096))
+				m.t0[uint(t52)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(72080))
 				mem = m.memory
 			}
 		l8:
@@ -38261,7 +38261,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(71896)
+			v2 = i32(71880)
 			t2 := int32(load32(mem, uint32(v0)))
 			t3 := int64(load32(mem, uint32(t2+i32(16))))
 			t4 := int64(load64(mem, uint64(uint32(v0))+24))
@@ -38948,21 +38948,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(22733)
+	p3 := i32(22729)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(31458), v3+i32(16))
+	m._rlk_trace(v4, i32(31454), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(69713)
+	p5 := i32(69709)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1040), i32(192), i32(31865), v3)
+	_ = m._snprintf(v0+i32(1040), i32(192), i32(31861), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -39643,7 +39643,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+208))
-			m._rlk_trace(t12, i32(38505), i32(0))
+			m._rlk_trace(t12, i32(38501), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -40518,7 +40518,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t17))+208, uint64(p18))
 				t19 := int64(load64(mem, uint64(uint32(v4))+36))
 				store64(mem, uint32(v5), uint64(i64_rotl(t19, i64(32))))
-				_ = m._snprintf(v7+i32(1040), i32(192), i32(30360), v5)
+				_ = m._snprintf(v7+i32(1040), i32(192), i32(30356), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -40530,7 +40530,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t23 := int32(load32(mem, uint64(uint32(v1))+208))
-				m._rlk_trace(t23, i32(38505), i32(0))
+				m._rlk_trace(t23, i32(38501), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -42602,7 +42602,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v6))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(23005), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(23001), v2)
 		v8 = i32(1)
 	}
 l18:
@@ -43915,7 +43915,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l16
 			}
-			t39 := int32(load32(mem, uint32(v6<<2+i32(72144))))
+			t39 := int32(load32(mem, uint32(v6<<2+i32(72128))))
 			v7 = t39
 		}
 	l16:
@@ -43925,7 +43925,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 			if uint32(v6) > uint32(i32(3)) {
 				goto l17
 			}
-			t41 := int32(load32(mem, uint32(v6<<2+i32(72144))))
+			t41 := int32(load32(mem, uint32(v6<<2+i32(72128))))
 			v3 = t41
 		}
 	l17:
@@ -45373,7 +45373,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t43))
 						store32(mem, uint32(v3), uint32(v8))
-						m._rlk_trace(v5, i32(31438), v3)
+						m._rlk_trace(v5, i32(31434), v3)
 						mem = m.memory
 						t44 := int32(load32(mem, uint64(uint32(v1))+208))
 						v5 = t44
@@ -45646,7 +45646,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t103 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v4, i32(31666), v3+i32(16))
+						m._rlk_trace(v4, i32(31662), v3+i32(16))
 						mem = m.memory
 						{
 							t104 := int32(mem[uint64(uint32(v1))+220])
@@ -45758,7 +45758,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							m._rlk_timer_stop(t131+i32(96), v1+i32(40))
 							mem = m.memory
 							t132 := int32(load32(mem, uint64(uint32(v1))+208))
-							m._rlk_trace(t132, i32(23741), i32(0))
+							m._rlk_trace(t132, i32(23737), i32(0))
 							mem = m.memory
 							t133 := int32(load32(mem, uint64(uint32(v1))+216))
 							store32(mem, uint64(uint32(v2))+216, uint32(t133))
@@ -46560,12 +46560,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+208))
 	v3 = t8
 	t10 := v2
-	p9 := i32(22607)
+	p9 := i32(22603)
 	if v1 == i32(-8) {
-		p9 = i32(25531)
+		p9 = i32(25527)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(31449), v2)
+	m._rlk_trace(v3, i32(31445), v2)
 	mem = m.memory
 	{
 		{
@@ -47409,7 +47409,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(72160)))
+	store32(mem, uint32(v0), uint32(i32(72144)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(65)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -47795,7 +47795,7 @@ func (m *Module) fn475(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(72168), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(72152), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -48240,7 +48240,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 														if v14 != i32(14) {
 															goto l4
 														}
-														t18 := m._memcmp(v8+i32(160), i32(45560), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(45556), i32(14))
 														mem = m.memory
 														if t18 == 0 {
 															goto l3
@@ -49328,7 +49328,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if t29 != i32(14) {
 				goto l5
 			}
-			t30 := m._memcmp(v4+i32(160), i32(45560), i32(14))
+			t30 := m._memcmp(v4+i32(160), i32(45556), i32(14))
 			mem = m.memory
 			if t30 == 0 {
 				return
@@ -50062,7 +50062,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t2 := int64(load64(mem, uint32(t1+i32(1440))))
-		p3 := i32(72240)
+		p3 := i32(72224)
 		if uint64(t2) > uint64(v3) {
 			p3 = v2
 		}
@@ -50507,13 +50507,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(22291))])
+	t2 := int32(mem[uint32(v2+i32(22287))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(22291))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(22291))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(22291))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(22287))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
@@ -50530,39 +50530,39 @@ func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(22291), t1, i32(16))
+		t2 := m._memchr(i32(22287), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(22291), t3, i32(16))
+		t4 := m._memchr(i32(22287), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(22291), t5, i32(16))
+		t6 := m._memchr(i32(22287), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(22291), t7, i32(16))
+		t8 := m._memchr(i32(22287), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(22291))<<4 | (v3-i32(22291))<<8 | (v0 - i32(22291))))
-		v0 = v1 - i32(22291)
+		v5 = int64(uint32((v4-i32(22287))<<4 | (v3-i32(22287))<<8 | (v0 - i32(22287))))
+		v0 = v1 - i32(22287)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(22291)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(22287)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -50694,7 +50694,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(59005), i32(38248), i32(50), i32(36751))
+			m.___assert_fail(i32(59001), i32(38244), i32(50), i32(36747))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -54312,7 +54312,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(46212), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(46208), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -54328,7 +54328,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(46553), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(46508), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -54343,13 +54343,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(51114)
+			p7 := i32(51069)
 			if v0 != 0 {
-				p7 = i32(53923)
+				p7 = i32(53878)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
-			t10 := m._rlk_error(t9, i32(-1), i32(31865), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(31861), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -54515,10 +54515,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(68940), i32(46811), i32(95), i32(42911))
+	m.___assert_fail(i32(68936), i32(46766), i32(95), i32(42907))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(69087), i32(46811), i32(94), i32(42911))
+	m.___assert_fail(i32(69083), i32(46766), i32(94), i32(42907))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -55601,12 +55601,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					v7 = i32(1)
 					goto l3
 				}
-				v6 = i32(35975)
+				v6 = i32(35971)
 				t1 := int32(mem[uint64(uint32(v4))+25])
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(43057)
+				v6 = i32(43053)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -55624,7 +55624,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(51125)
+				v6 = i32(51080)
 				goto l1
 			}
 		l4:
@@ -55680,7 +55680,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(43258)
+					v6 = i32(43254)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -55748,10 +55748,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l13
 					}
 					v14 = v4 + i32(56)
-					v12 = i32(30076)
+					v12 = i32(30072)
 					goto l14
 				l13:
-					v12 = i32(36829)
+					v12 = i32(36825)
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
 					if t26 != 0 {
 						goto l12
@@ -55759,7 +55759,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(45568)
+						p28 = i32(45564)
 					}
 					v12 = p28
 				}
@@ -55801,7 +55801,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				l17:
 					store32(mem, uint64(uint32(v5))+68, uint32(v13))
 					store32(mem, uint64(uint32(v5))+64, uint32(i32(65536)))
-					t32 := m._rlk_error(v10, i32(-1), i32(22308), v5+i32(64))
+					t32 := m._rlk_error(v10, i32(-1), i32(22304), v5+i32(64))
 					mem = m.memory
 					v6 = t32
 					goto l19
@@ -55821,7 +55821,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(42647), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(42643), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -55845,7 +55845,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t38 := int32(load32(mem, uint32(v14)))
 					v6 = t38
 					store32(mem, uint64(uint32(v5))+48, uint32(i32(2)))
-					t39 := m._rlk_error(v6, i32(-1), i32(28492), v5+i32(48))
+					t39 := m._rlk_error(v6, i32(-1), i32(28488), v5+i32(48))
 					mem = m.memory
 					v6 = t39
 					goto l22
@@ -56174,10 +56174,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(43100)
+									v14 = i32(43096)
 									t102 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t102 + v6
-									t103 := m._memcmp(v12+i32(-6), i32(43100), i32(6))
+									t103 := m._memcmp(v12+i32(-6), i32(43096), i32(6))
 									mem = m.memory
 									if t103 == 0 {
 										goto l50
@@ -56193,10 +56193,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 											if t105 != i64(8318822943511900730) {
 												goto l49
 											}
-											v14 = i32(28004)
+											v14 = i32(28000)
 											goto l50
 										}
-										v14 = i32(36608)
+										v14 = i32(36604)
 										goto l50
 									}
 								}
@@ -56210,7 +56210,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l50:
 							store32(mem, uint64(uint32(v5))+16, uint32(v14))
-							t107 := m._rlk_error(v15, i32(-1), i32(35872), v5+i32(16))
+							t107 := m._rlk_error(v15, i32(-1), i32(35868), v5+i32(16))
 							mem = m.memory
 							v6 = t107
 							if v6 != 0 {
@@ -56304,7 +56304,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t130))
 			t131 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t131))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(72288))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(72272))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -56314,7 +56314,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		t132 := int32(load32(mem, uint64(uint32(v4))+56))
 		v11 = t132
 		store32(mem, uint32(v5), uint32(v6))
-		t133 := m._rlk_error(v11, i32(-1), i32(31865), v5)
+		t133 := m._rlk_error(v11, i32(-1), i32(31861), v5)
 		v6 = t133
 	}
 l23:
@@ -57298,7 +57298,7 @@ l4:
 		if uint32(v7) >= uint32(i32(3)) {
 			goto l8
 		}
-		t17 := int32(load32(mem, uint32(v7<<2+i32(72308))))
+		t17 := int32(load32(mem, uint32(v7<<2+i32(72292))))
 		v7 = t17
 		goto l9
 	}
@@ -57463,7 +57463,7 @@ l1:
 				}
 			l2:
 				t8 := int32(load32(mem, uint64(uint32(v4))+56))
-				t9 := m._rlk_error(t8, i32(-1), i32(44808), i32(0))
+				t9 := m._rlk_error(t8, i32(-1), i32(44804), i32(0))
 				mem = m.memory
 				v6 = t9
 				goto l4
@@ -57477,7 +57477,7 @@ l1:
 				v3 = t10
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t11 := m._rlk_error(v3, i32(-1), i32(22308), v5+i32(16))
+				t11 := m._rlk_error(v3, i32(-1), i32(22304), v5+i32(16))
 				mem = m.memory
 				v6 = t11
 				goto l4
@@ -57490,7 +57490,7 @@ l1:
 			v3 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v8))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v3, i32(-1), i32(22441), v5+i32(32))
+			t13 := m._rlk_error(v3, i32(-1), i32(22437), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -57521,7 +57521,7 @@ l1:
 		t20 := int32(load32(mem, uint32(v1+i32(128))))
 		store32(mem, uint32(v3+i32(8)), uint32(t20))
 		t21 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), v1+i32(280), i32(72296), v3+i32(552), t21)
+		m._rlk_slots_init(v3+i32(16), v1+i32(280), i32(72280), v3+i32(552), t21)
 		mem = m.memory
 		store32(mem, uint64(uint32(v3))+128, uint32(i32(-1)))
 		t22 := int32(load32(mem, uint64(uint32(v4))+52))
@@ -57558,7 +57558,7 @@ l1:
 			l12:
 				{
 					store32(mem, uint32(v5), uint32(v2+i32(-1)))
-					t31 := m._snprintf(v8, i32(4), i32(22437), v5)
+					t31 := m._snprintf(v8, i32(4), i32(22433), v5)
 					mem = m.memory
 					store32(mem, uint64(uint32(v5))+60, uint32(t31+v7))
 					store32(mem, uint64(uint32(v5))+56, uint32(v1))
@@ -58086,7 +58086,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), v3, i32(22017), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9068), v3, i32(22013), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9064))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -58109,11 +58109,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(22397), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(22393), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(74912)))+272))
+		t13 := int32(load32(mem, uint64(uint32(i32(74896)))+272))
 		m._rlk_restart_guard_run_script(v0, i32(99), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -58184,7 +58184,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(74912)))+272))
+		t12 := int32(load32(mem, uint64(uint32(i32(74896)))+272))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -58221,7 +58221,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(22397), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(22393), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -58229,7 +58229,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(22397), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(22393), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -58241,7 +58241,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(0x5555), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(0x5551), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -58275,7 +58275,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(25702))
+				m._refused(v0, v1, i32(25698))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -58292,12 +58292,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(22287))
+					t8 := m._strcmp(t7, i32(22283))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._look(v0, i32(59024))
+					m._look(v0, i32(59020))
 					mem = m.memory
 					goto l0
 				}
@@ -58311,19 +58311,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(45318))
+					t13 := m._strcmp(t12, i32(45314))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(45224)
+					p15 := i32(45220)
 					if t14 != 0 {
-						p15 = i32(34658)
+						p15 = i32(34654)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(45490), v3)
+					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(45486), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9064))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -58342,7 +58342,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v4))+28))
-				t22 := m._strcmp(t21, i32(28837))
+				t22 := m._strcmp(t21, i32(28833))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -58396,7 +58396,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(30335), v3)
+		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(30331), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -58445,9 +58445,9 @@ func (m *Module) _look(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(59024)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(51159)))
-	t9 := int32(load32(mem, uint64(uint32(i32(74912)))+288))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(59020)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(51114)))
+	t9 := int32(load32(mem, uint64(uint32(i32(74896)))+288))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -58503,7 +58503,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(25839))
+				m._refused(v0, v1, i32(25835))
 				mem = m.memory
 				return
 			case 0:
@@ -58523,7 +58523,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(51159))
+		m._rlk_link_unexpected(v0, i32(51114))
 		mem = m.memory
 		return
 	l4:
@@ -58545,7 +58545,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(59024))
+			t9 := m._strcmp(v1, i32(59020))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -58570,7 +58570,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(21948), v2)
+	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(21944), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9064))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -58673,7 +58673,7 @@ l0:
 							v4 = t21
 							store32(mem, uint64(uint32(v1))+36, uint32(v2))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v3, i32(27302), v1+i32(32))
+							m._rlk_trace(v3, i32(27298), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+7965] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+8996, uint32(i32(0)))
@@ -58682,7 +58682,7 @@ l0:
 					l9:
 						store32(mem, uint64(uint32(v0))+8996, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v2))
-						m._rlk_node_error_set(v3, i32(7), i32(31596), v1+i32(16))
+						m._rlk_node_error_set(v3, i32(7), i32(31592), v1+i32(16))
 						mem = m.memory
 						t22 := int32(load32(mem, uint64(uint32(v0))+10904))
 						m._rlk_link_fail(v0, t22, v0+i32(10908))
@@ -58740,7 +58740,7 @@ l0:
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(7966), i32(64), i32(30360), v1)
+		_ = m._snprintf(v0+i32(7966), i32(64), i32(30356), v1)
 	}
 l3:
 	m._connect_to_next(v0)
@@ -58771,7 +58771,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(31865), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(31861), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -58798,7 +58798,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(27302), v2+i32(16))
+			m._rlk_trace(v1, i32(27298), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(7965))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(8996)), uint32(i32(0)))
@@ -58807,7 +58807,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(8996)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(10904), i32(7), i32(31596), v2)
+		m._rlk_node_error_set(v0+i32(10904), i32(7), i32(31592), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+10904))
 		m._rlk_link_fail(v0, t12, v0+i32(10908))
@@ -58865,7 +58865,7 @@ l0:
 	store64(mem, uint32(v1), uint64(t11))
 	{
 		{
-			t12 := m._rlk_dial(v1, i32(72320), v0+i32(7216), v0+i32(10904))
+			t12 := m._rlk_dial(v1, i32(72304), v0+i32(7216), v0+i32(10904))
 			mem = m.memory
 			v2 = t12
 			if v2 != 0 {
@@ -59181,9 +59181,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					v0 = t7
 					t8 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t8
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(25660)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(25656)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(27302), v2+i32(16))
+					m._rlk_trace(v0, i32(27298), v2+i32(16))
 					mem = m.memory
 					mem[uint32(v3+i32(7965))] = byte(i32(1))
 					store32(mem, uint32(v3+i32(8996)), uint32(i32(0)))
@@ -59193,8 +59193,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				}
 			l2:
 				store32(mem, uint32(v3+i32(8996)), uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(25660)))
-				m._rlk_node_error_set(v3+i32(10904), i32(7), i32(31596), v2)
+				store32(mem, uint32(v2), uint32(i32(25656)))
+				m._rlk_node_error_set(v3+i32(10904), i32(7), i32(31592), v2)
 				mem = m.memory
 				t9 := int32(load32(mem, uint64(uint32(v3))+10904))
 				m._rlk_link_fail(v3, t9, v3+i32(10908))
@@ -59212,7 +59212,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					if t10 == 0 {
 						goto l4
 					}
-					m._rlk_node_error_set(v3+i32(10904), i32(1), i32(0x99ee), i32(0))
+					m._rlk_node_error_set(v3+i32(10904), i32(1), i32(39402), i32(0))
 					mem = m.memory
 					goto l5
 				}
@@ -59272,7 +59272,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(72332))
+	m._rlk_link_lost(v0, i32(72316))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -59380,7 +59380,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -59391,14 +59391,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(36451)
+			v4 = i32(36447)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -59435,14 +59435,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(72528)
+			v4 = i32(72512)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -59454,15 +59454,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(22528)
+			v4 = i32(22524)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(69713)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(69709)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(69713)))
+			store32(mem, uint32(v0), uint32(i32(69709)))
 		l16:
 			v7 = i32(0)
 			{
@@ -59508,7 +59508,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(43485)
+					v4 = i32(43481)
 					goto l9
 				}
 			l15:
@@ -59529,7 +59529,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(12256)
+				v4 = i32(12252)
 				goto l9
 			}
 		l17:
@@ -59543,7 +59543,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(72528)
+				p29 = i32(72512)
 			}
 			v4 = p29
 		}
@@ -59630,7 +59630,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(69713)
+		p1 := i32(69709)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -59803,8 +59803,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(69713)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(69713)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(69709)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(69709)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -59812,17 +59812,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+39864))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+39860))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39856))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39852))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+39848))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+39844))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+39840))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+39836))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+39832))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+39828))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+39824))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+39820))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -59836,11 +59836,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+69391])
+		t14 := int32(mem[uint64(uint32(i32(0)))+69387])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+69383))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+69379))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+69375))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+69371))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -59886,7 +59886,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(31571), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(31567), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -59988,7 +59988,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(43562)
+						v7 = i32(43558)
 						if v4 == 0 {
 							goto l2
 						}
@@ -60026,7 +60026,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(41699)
+					v7 = i32(41695)
 					if v4 == 0 {
 						goto l2
 					}
@@ -60052,7 +60052,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(31624), v2)
+		m._rlk_node_error_set(v1, t12, i32(31620), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -60127,7 +60127,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+36, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(51588))
+			t4 := m._rlk_wire_is_error(v1, i32(51543))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -60160,7 +60160,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(51176))
+				t7 := m._strcmp(t6, i32(51131))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -60168,7 +60168,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -60225,14 +60225,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+					store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -60273,7 +60273,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+						store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -60296,7 +60296,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -60372,7 +60372,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+							store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -60381,7 +60381,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -60395,7 +60395,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t44 := int32(load32(mem, uint64(uint32(v2))+36))
 		var p45 int32
-		if t44 != i32(72608) {
+		if t44 != i32(72592) {
 			p45 = 1
 		}
 		v1 = p45
@@ -60436,7 +60436,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+	store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -60489,7 +60489,7 @@ l2:
 		v7 = t14 + i64(4)
 		if uint64(v7) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -60508,13 +60508,13 @@ l2:
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+40, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+36, uint32(i32(72640)))
+			store32(mem, uint64(uint32(v2))+36, uint32(i32(72624)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+				store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -60531,7 +60531,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+	store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -60699,7 +60699,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+								store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -60737,7 +60737,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(51176))
+							t19 := m._strcmp(t18, i32(51131))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -60753,7 +60753,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+40, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+36, uint32(i32(72608)))
+						store32(mem, uint64(uint32(v2))+36, uint32(i32(72592)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -60781,7 +60781,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(68497))
+			t5 := m._rlk_reply_denies(t4, i32(68493))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -60822,7 +60822,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t5 := v0
 	t6 := v1
 	v3 = t4
-	p7 := i32(69713)
+	p7 := i32(69709)
 	if v3 != 0 {
 		p7 = t6 + v3<<6 + i32(7902)
 	}
@@ -60876,7 +60876,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	v8 = t3
 	_rlk_socket_prepare()
 	mem = m.memory
-	store32(mem, uint32(v5+i32(84712)), uint32(i32(0)))
+	store32(mem, uint32(v5+i32(84696)), uint32(i32(0)))
 	{
 		{
 			t4 := int32(load32(mem, uint32(v8)))
@@ -60894,7 +60894,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 		v5 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 	v7 = t7
 	v6 = i32(0)
 	memory_zero(mem, uint32(v2), uint32(i32(224)))
@@ -60916,7 +60916,7 @@ l1:
 			goto l5
 		}
 		v6 = i32(0)
-		m._rlk_node_error_set(v3, i32(1), i32(12331), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(12327), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -60944,7 +60944,7 @@ l1:
 			}
 		l8:
 			store32(mem, uint32(v4), uint32(v8))
-			m._rlk_node_error_set(v3, v0, i32(31865), v4)
+			m._rlk_node_error_set(v3, v0, i32(31861), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -60970,7 +60970,7 @@ l1:
 			goto l4
 		}
 	l9:
-		m._rlk_node_error_set(v3, i32(1), i32(12331), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(12327), i32(0))
 	}
 l3:
 	m._redisAsyncFree(v5)
@@ -60989,7 +60989,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+			t1 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 			v0 = t1
 			t2 := _rlk_errno_code(v0)
 			mem = m.memory
@@ -61010,7 +61010,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l2:
 			store32(mem, uint64(uint32(v5))+16, uint32(v1))
-			m._rlk_node_error_set(v4, v2, i32(31865), v5+i32(16))
+			m._rlk_node_error_set(v4, v2, i32(31861), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -61035,14 +61035,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v8), uint32(t9+i32(1)))
 				t10 := int32(load32(mem, uint64(uint32(v6))+40))
-				m._rlk_trace(t10, i32(45962), i32(0))
+				m._rlk_trace(t10, i32(45958), i32(0))
 				mem = m.memory
 				goto l7
 			case 1:
 				t11 := int32(load32(mem, uint64(uint32(v6))+40))
 				v8 = t11
 				store32(mem, uint32(v5), uint32(v5+i32(32)))
-				m._rlk_trace(v8, i32(45262), v5)
+				m._rlk_trace(v8, i32(45258), v5)
 				mem = m.memory
 				m._rlk_warn_of_tls_files(v6, v5+i32(32))
 				mem = m.memory
@@ -61066,8 +61066,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(55140)))
-	store32(mem, uint32(v2), uint32(i32(49677)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(55136)))
+	store32(mem, uint32(v2), uint32(i32(49632)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -61075,12 +61075,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(51206)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(51161)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(23997)
+		p5 := i32(23993)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -61091,7 +61091,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(51603)))
+	store32(mem, uint32(v2), uint32(i32(51558)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -61102,7 +61102,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(51206)))
+			store32(mem, uint32(v1), uint32(i32(51161)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -61133,7 +61133,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(72704)
+		v0 = i32(72688)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -61188,8 +61188,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v8, v0+i32(24))
 			mem = m.memory
-			v1 = i32(69713)
-			v6 = i32(22733)
+			v1 = i32(69709)
+			v6 = i32(22729)
 			goto l1
 		}
 	l0:
@@ -61200,16 +61200,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_node_error_of_tls(v5+i32(24), v2+i32(20))
 			mem = m.memory
-			p7 := i32(49209)
+			p7 := i32(49164)
 			if v3 != 0 {
-				p7 = i32(22733)
+				p7 = i32(22729)
 			}
 			v6 = p7
-			v1 = i32(69713)
+			v1 = i32(69709)
 			goto l1
 		}
 	l2:
-		p8 := i32(45337)
+		p8 := i32(45333)
 		if v7 != 0 {
 			p8 = v8
 		}
@@ -61258,13 +61258,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 						if t16 == 0 {
 							goto l7
 						}
-						v1 = i32(21603)
+						v1 = i32(21599)
 						if v8&i32(255) == 0 {
 							goto l8
 						}
 					}
 				l7:
-					v1 = i32(12130)
+					v1 = i32(12126)
 					t17 := int32(mem[uint32(v2+i32(24))])
 					if t17 == 0 {
 						goto l9
@@ -61282,25 +61282,25 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			if t19 != 0 {
 				goto l4
 			}
-			v1 = i32(59078)
+			v1 = i32(59074)
 			if v8&i32(255) == 0 {
 				goto l8
 			}
 		}
 	l4:
-		v1 = i32(69713)
+		v1 = i32(69709)
 	l8:
 		if v6 != i32(4) {
 			goto l10
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v6 = i32(21468)
+		v6 = i32(21464)
 		goto l1
 	l10:
 		t20 := int32(mem[uint32(v2+i32(24))])
-		p21 := i32(22733)
+		p21 := i32(22729)
 		if t20 != 0 {
-			p21 = i32(49209)
+			p21 = i32(49164)
 		}
 		v6 = p21
 	}
@@ -61309,7 +61309,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(30881), v5)
+	m._rlk_node_error_set(v4, t22, i32(30877), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -61321,11 +61321,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(23092), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(23088), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(38393), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(38389), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -61391,7 +61391,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(72820))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(72804))))
 			return t2
 		}
 	l0:
@@ -61406,7 +61406,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(5)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(72840))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(72824))))
 			return t5
 		}
 	l2:
@@ -61928,7 +61928,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(49164)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(49119)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -62018,13 +62018,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(51159)
+				p6 := i32(51114)
 				if v5 != 0 {
-					p6 = i32(53825)
+					p6 = i32(53780)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(74912) + v4<<4
+				v6 = i32(74896) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -62258,9 +62258,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(59024)
+					p54 := i32(59020)
 					if t53 == i32(2) {
-						p54 = i32(56988)
+						p54 = i32(56984)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -62287,25 +62287,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+56])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(51543)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(51498)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(47861)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(47816)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(51593)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(37796)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(51548)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(37792)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(49120)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(49075)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(50028)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(49983)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+60))
 					v2 = t59
@@ -62315,15 +62315,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(64)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(47583)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(47580)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(47538)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(47535)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+60))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(49138)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(49093)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -62415,7 +62415,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(37757), i32(46845), i32(490), i32(43046))
+			m.___assert_fail(i32(37753), i32(46800), i32(490), i32(43042))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -62433,13 +62433,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t190))+108, uint32(p189))
 				t192 := v3
-				p191 := i32(51159)
+				p191 := i32(51114)
 				if v5 != 0 {
-					p191 = i32(53825)
+					p191 = i32(53780)
 				}
 				store32(mem, uint64(uint32(t192))+20, uint32(p191))
 				t193 := v3 + i32(112)
-				v10 = i32(74912) + v4<<4
+				v10 = i32(74896) + v4<<4
 				p194 := v10
 				if v5 != 0 {
 					p194 = v10 + i32(4)
@@ -62451,7 +62451,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t193), uint32(t196))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(55140)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(55136)))
 				t197 := m._strlen(v6)
 				mem = m.memory
 				t198 := v3 + i32(120)
@@ -62459,7 +62459,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(56988)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(56984)))
 				t199 := int32(load32(mem, uint64(uint32(v2))+16))
 				t200 := v3 + i32(136)
 				v2 = t199
@@ -62468,7 +62468,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t200), uint32(t201))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(37803)
+				v10 = i32(37799)
 				goto l72
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -62480,13 +62480,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(51159)
+			p79 := i32(51114)
 			if v5 != 0 {
-				p79 = i32(53825)
+				p79 = i32(53780)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(74912) + v4<<4
+			v6 = i32(74896) + v4<<4
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -62497,7 +62497,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(28004)
+			v6 = i32(28000)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -62507,7 +62507,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(41424)
+				v6 = i32(41420)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -62515,7 +62515,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(43100)
+					p87 = i32(43096)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -62925,13 +62925,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t164 := int32(load32(mem, uint32(v1)))
 									t165 := v11 + i32(12)
 									v10 = t164
-									p166 := i32(59024)
+									p166 := i32(59020)
 									if v10 == i32(3) {
-										p166 = i32(55140)
+										p166 = i32(55136)
 									}
 									p167 := p166
 									if v10 == i32(2) {
-										p167 = i32(56988)
+										p167 = i32(56984)
 									}
 									store32(mem, uint32(t165), uint32(p167))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -62966,9 +62966,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(59024)
+							p156 := i32(59020)
 							if v13 == i32(2) {
-								p156 = i32(56988)
+								p156 = i32(56984)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -63102,19 +63102,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t202
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(49138)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(49093)))
 		t203 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t203))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(37803)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(37799)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(47583)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(47538)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(56988)
+		v10 = i32(56984)
 		v13 = i32(2)
-		v6 = i32(47580)
+		v6 = i32(47535)
 	}
 l72:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -63209,40 +63209,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(72800))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(72784))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72800))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72784))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72800))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72800))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72800))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72800))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72800))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72800))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(72800))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(72784))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72800))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(72784))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72800))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72800))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72800))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72800))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72800))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72800))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(72784))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	t39 := int32(load32(mem, uint32(v0)))
 	t40 := v0
@@ -63349,21 +63349,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+72760))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+72744))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+72752))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+72736))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+72744))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+72728))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+72736))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+72720))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+72792))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+72776))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+72784))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+72768))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+72776))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+72760))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+72768))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+72752))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -63396,15 +63396,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(47580)))
-			v6 = i32(47583)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(47583)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(47535)))
+			v6 = i32(47538)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(47538)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(49641)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(49641)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(47580)))
+			v6 = i32(49596)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(49596)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(47535)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -63418,9 +63418,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(49641)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(49641)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(49175)))
+			v6 = i32(49596)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(49596)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(49130)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -63428,7 +63428,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(22525), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(22521), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -63437,7 +63437,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(49164)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(49119)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -63633,12 +63633,12 @@ l1:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint32(v3), uint32(v6))
 			t19 := v3
-			p18 := i32(27625)
+			p18 := i32(27621)
 			if v5 == i32(1) {
-				p18 = i32(28637)
+				p18 = i32(28633)
 			}
 			store32(mem, uint64(uint32(t19))+4, uint32(p18))
-			m._rlk_node_error_set(v2, i32(58), i32(46497), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(46452), v3)
 			mem = m.memory
 			goto l6
 		}
@@ -63662,12 +63662,12 @@ l1:
 			store32(mem, uint64(uint32(v3))+128, uint32(t25))
 			store32(mem, uint64(uint32(v3))+132, uint32(v6))
 			t27 := v3
-			p26 := i32(27625)
+			p26 := i32(27621)
 			if v5 == i32(1) {
-				p26 = i32(28637)
+				p26 = i32(28633)
 			}
 			store32(mem, uint64(uint32(t27))+136, uint32(p26))
-			m._rlk_node_error_set(v2, i32(57), i32(38611), v3+i32(128))
+			m._rlk_node_error_set(v2, i32(57), i32(38607), v3+i32(128))
 			mem = m.memory
 			goto l6
 		}
@@ -63684,11 +63684,11 @@ l1:
 					if !(t29 == 0) {
 						goto l9
 					}
-					v8 = i32(42491)
+					v8 = i32(42487)
 					goto l10
 				}
 			l9:
-				v8 = i32(38141)
+				v8 = i32(38137)
 				if uint32(v6) > uint32(i32(9)) {
 					goto l10
 				}
@@ -63702,12 +63702,12 @@ l1:
 					store32(mem, uint64(uint32(v3))+116, uint32(v6))
 					store32(mem, uint64(uint32(v3))+124, uint32(int32(uint32(v6)>>1)+i32(1)))
 					t42 := v3
-					p41 := i32(27625)
+					p41 := i32(27621)
 					if v8 == i32(1) {
-						p41 = i32(28637)
+						p41 = i32(28633)
 					}
 					store32(mem, uint64(uint32(t42))+120, uint32(p41))
-					m._rlk_node_error_set(v2, i32(57), i32(22475), v3+i32(112))
+					m._rlk_node_error_set(v2, i32(57), i32(22471), v3+i32(112))
 					mem = m.memory
 					t43 := int32(load32(mem, uint32(v2)))
 					v6 = t43
@@ -63722,13 +63722,13 @@ l1:
 					store32(mem, uint64(uint32(v3))+80, uint32(v3+i32(440)|i32(4)))
 					store32(mem, uint64(uint32(v3))+84, uint32(i32(48)))
 					t47 := v3
-					p46 := i32(69713)
+					p46 := i32(69709)
 					if uint32(v8) > uint32(i32(48)) {
-						p46 = i32(60750)
+						p46 = i32(60746)
 					}
 					store32(mem, uint64(uint32(t47))+92, uint32(p46))
 					store32(mem, uint64(uint32(v3))+88, uint32(v3+i32(160)))
-					m._rlk_node_error_set(v2, v6, i32(31522), v3+i32(80))
+					m._rlk_node_error_set(v2, v6, i32(31518), v3+i32(80))
 					mem = m.memory
 					goto l6
 				}
@@ -63737,12 +63737,12 @@ l1:
 				v7 = t30
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
 				t32 := v3
-				p31 := i32(27625)
+				p31 := i32(27621)
 				if v7 == i32(1) {
-					p31 = i32(28637)
+					p31 = i32(28633)
 				}
 				store32(mem, uint64(uint32(t32))+68, uint32(p31))
-				m._rlk_node_error_set(v2, v6, i32(31188), v3+i32(64))
+				m._rlk_node_error_set(v2, v6, i32(31184), v3+i32(64))
 				mem = m.memory
 				t33 := int32(load32(mem, uint64(uint32(v5))+312))
 				v6 = t33
@@ -63757,13 +63757,13 @@ l1:
 				store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(440)|i32(4)))
 				store32(mem, uint64(uint32(v3))+36, uint32(i32(48)))
 				t37 := v3
-				p36 := i32(69713)
+				p36 := i32(69709)
 				if uint32(v8) > uint32(i32(48)) {
-					p36 = i32(60750)
+					p36 = i32(60746)
 				}
 				store32(mem, uint64(uint32(t37))+44, uint32(p36))
 				store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(160)))
-				m._rlk_node_error_set(v2, v6, i32(31522), v3+i32(32))
+				m._rlk_node_error_set(v2, v6, i32(31518), v3+i32(32))
 				mem = m.memory
 				goto l6
 			}
@@ -63778,12 +63778,12 @@ l1:
 		store32(mem, uint64(uint32(v3))+20, uint32(v5))
 		store32(mem, uint64(uint32(v3))+28, uint32(int32(uint32(v5)>>1)+i32(1)))
 		t52 := v3
-		p51 := i32(27625)
+		p51 := i32(27621)
 		if v6 == i32(1) {
-			p51 = i32(28637)
+			p51 = i32(28633)
 		}
 		store32(mem, uint64(uint32(t52))+24, uint32(p51))
-		m._rlk_node_error_set(v2, i32(57), i32(22475), v3+i32(16))
+		m._rlk_node_error_set(v2, i32(57), i32(22471), v3+i32(16))
 	}
 l6:
 	m.___stack_pointer = v3 + i32(640)
@@ -63820,13 +63820,13 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+12, uint32(v2+i32(296)|i32(4)))
 		store32(mem, uint32(v2), uint32(i32(48)))
 		t6 := v2
-		p5 := i32(69713)
+		p5 := i32(69709)
 		if uint32(v0) > uint32(i32(48)) {
-			p5 = i32(60750)
+			p5 = i32(60746)
 		}
 		store32(mem, uint64(uint32(t6))+8, uint32(p5))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(16)))
-		m._rlk_node_error_set(v1, v3, i32(31500), v2)
+		m._rlk_node_error_set(v1, v3, i32(31496), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(496)
@@ -63907,28 +63907,28 @@ l1:
 		p13 = 1
 	}
 	v7 = p13
-	p14 := i32(49142)
+	p14 := i32(49097)
 	if v7 != 0 {
-		p14 = i32(49127)
+		p14 = i32(49082)
 	}
 	store32(mem, uint32(t12), uint32(p14))
 	store32(mem, uint64(uint32(v2))+8, uint32(v5))
 	store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(v5)>>1)+i32(1)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v1))
 	t16 := v2 + i32(16)
-	p15 := i32(35941)
+	p15 := i32(35937)
 	if v1 == i32(1) {
-		p15 = i32(28941)
+		p15 = i32(28937)
 	}
 	store32(mem, uint32(t16), uint32(p15))
 	store32(mem, uint32(v2), uint32(v6))
 	t18 := v2
-	p17 := i32(27625)
+	p17 := i32(27621)
 	if v7 != 0 {
-		p17 = i32(28637)
+		p17 = i32(28633)
 	}
 	store32(mem, uint64(uint32(t18))+12, uint32(p17))
-	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(44349), v2)
+	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(44345), v2)
 	m.___stack_pointer = v2 + i32(32)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -64142,7 +64142,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(72860), t41, p42)
+				m._rlk_group_init(t39, t40, i32(72844), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+1836, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+316))
@@ -64423,7 +64423,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(31865), i32(2))
+				t1 := m._strncmp(v0, i32(31861), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -64484,12 +64484,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(0x6661)
+		v2 = i32(26205)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(68136)
+		v2 = i32(68132)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -64498,7 +64498,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(31865), i32(2))
+			t4 := m._strncmp(v1, i32(31861), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -64537,7 +64537,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(68136)
+		p11 := i32(68132)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -64552,7 +64552,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(69713)
+	v7 = i32(69709)
 	mem := m.memory
 	{
 		{
@@ -64574,7 +64574,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(31865), i32(2))
+				t3 := m._strncmp(v9, i32(31861), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -64619,7 +64619,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(72884))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(72868))))
 		v7 = t10
 		v8 = v7
 	}
@@ -64648,7 +64648,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(30831), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(30827), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -64841,7 +64841,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(26615)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(26611)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -64854,7 +64854,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(38344)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(38340)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -65502,7 +65502,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(69705), i32(5))
+									t12 := m._memcmp(v8, i32(69701), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -65510,10 +65510,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+51178])
+									t13 := int32(mem[uint64(uint32(i32(0)))+51133])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+51176))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+51131))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -65655,7 +65655,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(72896), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(72880), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -65738,7 +65738,7 @@ l0:
 			l18:
 				p65 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p65 = i32(38344)
+					p65 = i32(38340)
 				}
 				v6 = p65
 				goto l17
@@ -65817,7 +65817,7 @@ l0:
 							goto l17
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(23059)
+						v6 = i32(23055)
 						goto l22
 					}
 				l20:
@@ -65831,11 +65831,11 @@ l0:
 						if v6 == i32(6) {
 							goto l23
 						}
-						p76 := i32(23407)
+						p76 := i32(23403)
 						if v6 == i32(12) {
-							p76 = i32(23059)
+							p76 = i32(23055)
 						}
-						p77 := i32(23059)
+						p77 := i32(23055)
 						if v5 != 0 {
 							p77 = p76
 						}
@@ -65849,7 +65849,7 @@ l0:
 			l22:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(31865), v3)
+				_ = m._snprintf(v6, i32(128), i32(31861), v3)
 				mem = m.memory
 				t80 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t80)
@@ -65858,7 +65858,7 @@ l0:
 			}
 		}
 	l16:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(12331)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(12327)))
 	l14:
 		t94 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t94
@@ -66183,7 +66183,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -66450,7 +66450,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(31865), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(31861), v1)
 				mem = m.memory
 			}
 		l7:
@@ -66930,7 +66930,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(84712))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(84696))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -67063,7 +67063,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(31865), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(31861), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -67306,7 +67306,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(64)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(50028)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(49983)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -67327,7 +67327,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(51593)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(51548)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -67354,11 +67354,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(74912)))+256))
+	t1 := int32(load32(mem, uint64(uint32(i32(74896)))+256))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(51159)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(51114)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -67394,7 +67394,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(46578), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(46533), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -67480,12 +67480,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(38482))
+		t7 := m._strcmp(v1, i32(38478))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(39861))
+		t8 := m._strcmp(v1, i32(39857))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -67573,7 +67573,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(10904), v1, i32(31865), v3)
+	m._rlk_node_error_set(v0+i32(10904), v1, i32(31861), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67659,11 +67659,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(10908) == i32(38434) {
+		if v0+i32(10908) == i32(38430) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(38434)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31865), v3)
+		store32(mem, uint32(v3), uint32(i32(38430)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31861), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67708,11 +67708,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(10908) == i32(38434) {
+		if v0+i32(10908) == i32(38430) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(38434)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31865), v5)
+		store32(mem, uint32(v5), uint32(i32(38430)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31861), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -67763,7 +67763,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(31865), v2)
+		m._rlk_node_error_set(v1, t1, i32(31861), v2)
 		mem = m.memory
 	}
 l0:
@@ -67780,7 +67780,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(10904), i32(10), i32(31205), v2)
+	m._rlk_node_error_set(v0+i32(10904), i32(10), i32(31201), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -67834,7 +67834,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(68664))
+					t7 := m._rlk_reply_denies(t6, i32(68660))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
@@ -67844,7 +67844,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(49101))
+				t9 := m._rlk_wire_is_error(t8, i32(49056))
 				mem = m.memory
 				if t9 == 0 {
 					goto l2
@@ -67903,11 +67903,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l8:
-					if v4+i32(10908) == i32(38434) {
+					if v4+i32(10908) == i32(38430) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(38434)))
-					m._rlk_node_error_set(v4+i32(10904), i32(1), i32(31865), v3)
+					store32(mem, uint32(v3), uint32(i32(38430)))
+					m._rlk_node_error_set(v4+i32(10904), i32(1), i32(31861), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v4))+9048] = byte(i32(1))
@@ -68074,7 +68074,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(31865), v3+i32(32))
+					m._rlk_node_error_set(t67, p66, i32(31861), v3+i32(32))
 					mem = m.memory
 				}
 			l20:
@@ -68193,7 +68193,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t97+i32(96), v4+i32(9008))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t98, i32(72928))
+			m._rlk_node_down(t98, i32(72912))
 			mem = m.memory
 			goto l0
 		}
@@ -68205,22 +68205,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(47571))
+			t101 := m._rlk_wire_is_error(v2, i32(47526))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(51548))
+			t102 := m._rlk_wire_is_error(v2, i32(51503))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(49776))
+			t103 := m._rlk_wire_is_error(v2, i32(49731))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(53566))
+			t104 := m._rlk_wire_is_error(v2, i32(0xd111))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
@@ -68229,7 +68229,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v1 = t105
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
 			v6 = t106
-			t107 := m._rlk_wire_is_error(v2, i32(53453))
+			t107 := m._rlk_wire_is_error(v2, i32(53408))
 			mem = m.memory
 			v0 = t107
 			{
@@ -68240,7 +68240,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v0 != 0 {
 						goto l29
 					}
-					t108 := m._rlk_wire_is_error(v2, i32(49764))
+					t108 := m._rlk_wire_is_error(v2, i32(49719))
 					mem = m.memory
 					if t108 == 0 {
 						goto l30
@@ -68301,7 +68301,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t124 != 0 {
 				goto l0
 			}
-			t125 := m._rlk_reply_denies(v2, i32(68497))
+			t125 := m._rlk_reply_denies(v2, i32(68493))
 			mem = m.memory
 			if t125 == 0 {
 				goto l0
@@ -68330,7 +68330,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			t128 := int32(load32(mem, uint32(v2)))
 			v0 = t128
 			store32(mem, uint64(uint32(v3))+16, uint32(v2+i32(4)))
-			m._rlk_node_error_set(v1, v0, i32(31865), v3+i32(16))
+			m._rlk_node_error_set(v1, v0, i32(31861), v3+i32(16))
 			mem = m.memory
 		}
 	l35:
@@ -68568,11 +68568,11 @@ l3:
 			}
 		}
 	l4:
-		if v0+i32(10908) == i32(38434) {
+		if v0+i32(10908) == i32(38430) {
 			goto l6
 		}
-		store32(mem, uint32(v2), uint32(i32(38434)))
-		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31865), v2)
+		store32(mem, uint32(v2), uint32(i32(38430)))
+		m._rlk_node_error_set(v0+i32(10904), i32(1), i32(31861), v2)
 		mem = m.memory
 	l6:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -68691,7 +68691,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			store64(mem, uint32(v2+i32(8)+i32(8)), uint64(t6))
 			t7 := int64(load64(mem, uint64(uint32(v2))+56))
 			store64(mem, uint64(uint32(v2))+8, uint64(t7))
-			t8 := m._rlk_dial(v2+i32(8), i32(73124), v0+i32(8), v2+i32(104))
+			t8 := m._rlk_dial(v2+i32(8), i32(73108), v0+i32(8), v2+i32(104))
 			mem = m.memory
 			t9 := v0
 			v5 = t8
@@ -68828,7 +68828,7 @@ func (m *Module) fn702(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(135), i32(0), i32(73136), i32(14))
+		t1 := m._rlk_io_command(v0, i32(135), i32(0), i32(73120), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -68868,13 +68868,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(51179))
+				t3 := m._rlk_wire_is_error(t2, i32(51134))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(50002))
+				t5 := m._rlk_wire_is_error(t4, i32(49957))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -68939,7 +68939,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(23997))
+			t7 := m._strcmp(v4, i32(23993))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -68979,7 +68979,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(49677))
+				m._rlk_link_unexpected(v0, i32(49632))
 				goto l0
 			case 0, 4:
 				{
@@ -69038,38 +69038,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(22525), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(22521), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(49168)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(49123)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(139), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(34500)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(49759)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(34496)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(49714)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(12352)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(49759)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(12348)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(49714)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(36567)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(49759)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(36563)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(49714)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(43088)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(49759)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(43084)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(49714)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(27182)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(49759)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(27178)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(49714)))
 	m._rlk_link_ask(v0, i32(140), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(41864)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(60803)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(49164)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(51564)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(41860)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(60799)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(49119)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(51519)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -69092,7 +69092,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(51206))
+			m._rlk_link_unexpected(v0, i32(51161))
 			return
 		}
 	l1:
@@ -69123,7 +69123,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(49168))
+			m._rlk_link_unexpected(v0, i32(49123))
 			return
 		}
 	l1:
@@ -69132,7 +69132,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(44176))
+			t3 := m._rlk_reply_says(t2, i32(44172))
 			if t3 == 0 {
 				goto l3
 			}
@@ -69163,7 +69163,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(49759))
+				m._rlk_link_unexpected(v0, i32(49714))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -69199,7 +69199,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(49157))
+				m._rlk_link_unexpected(v0, i32(49112))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -69258,40 +69258,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(28690)
+					p6 := i32(28686)
 					if v2 == i32(1) {
-						p6 = i32(27193)
+						p6 = i32(27189)
 					}
 					v2 = p6
-					v3 = i32(47856)
+					v3 = i32(47811)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(47856)
-				v2 = i32(28690)
+				v3 = i32(47811)
+				v2 = i32(28686)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(47856)
+				p8 := i32(47811)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(28690)
+				p9 := i32(28686)
 				if v2 == i32(1) {
-					p9 = i32(27193)
+					p9 = i32(27189)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(51611), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(51566), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -69306,7 +69306,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(27224))
+			m._rlk_link_fail(v0, i32(1), i32(27220))
 			mem = m.memory
 			goto l0
 		}
@@ -69351,7 +69351,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(27368))
+			m._rlk_link_fail(v0, i32(7), i32(27364))
 			mem = m.memory
 			goto l0
 		}
@@ -69380,7 +69380,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t27
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(33987), v1+i32(48))
+				m._rlk_node_error_set(v2, v4, i32(33983), v1+i32(48))
 				mem = m.memory
 				goto l10
 			}
@@ -69394,7 +69394,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t29
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(34058), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(34054), v1+i32(32))
 				mem = m.memory
 				goto l10
 			}
@@ -69411,7 +69411,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t32
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(31822), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(31818), v1+i32(16))
 			mem = m.memory
 		}
 	l10:
@@ -69450,9 +69450,9 @@ func (m *Module) _go_on(v0 int32) {
 				p42 = i32(0)
 			}
 			store32(mem, uint32(t43), uint32(p42))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(30822), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(30818), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(50028)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(49983)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(142), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -69504,7 +69504,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(9768), i32(192), i32(30360), v3)
+				_ = m._snprintf(v0+i32(9768), i32(192), i32(30356), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(9768), v1)
@@ -69572,7 +69572,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(30831), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(30827), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
@@ -69580,12 +69580,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(69713)
+		v7 = i32(69709)
 		t11 := int32(load32(mem, uint64(uint32(v3))+352))
 		t13 := v1
 		p12 := v3 + i32(400)
 		if t11 == i32(3) {
-			p12 = i32(69713)
+			p12 = i32(69709)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(360))))
@@ -69597,9 +69597,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t16 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p17 := i32(26646)
+			p17 := i32(26642)
 			if t16 != 0 {
-				p17 = i32(69713)
+				p17 = i32(69709)
 			}
 			v7 = p17
 		}
@@ -69618,12 +69618,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(360))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(59762))
+	t2 := m._strcspn(v4, i32(59758))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(30360), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(30356), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(400)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -69661,7 +69661,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(69225), v3)
+	t9 := m._sprintf(v4, i32(69221), v3)
 	mem = m.memory
 	v1 = v0 + i32(352) + t9 + i32(48)
 	{
@@ -69673,11 +69673,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(69713)
+		v4 = i32(69709)
 		goto l4
 	}
 l3:
-	v4 = i32(59024)
+	v4 = i32(59020)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -69774,7 +69774,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(30885), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(30881), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -69940,7 +69940,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(30831), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(30827), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -69959,7 +69959,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(69504))
+				t36 := m._strcspn(v2, i32(69500))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -70323,9 +70323,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(38148)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(38144)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(30356), v1+i32(16))
+				m._rlk_trace(v0, i32(30352), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -70397,9 +70397,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(39586)))
+					store32(mem, uint32(v1), uint32(i32(39582)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5700)))
-					m._rlk_trace(v0, i32(30356), v1)
+					m._rlk_trace(v0, i32(30352), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7752))
 					v5 = t57
@@ -71127,7 +71127,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l38:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(31865), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(31861), v3)
 							mem = m.memory
 						}
 					l32:
@@ -71273,7 +71273,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(74912)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(74896)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -71289,9 +71289,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(56988)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(56984)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(51159)))
+			store32(mem, uint32(v1), uint32(i32(51114)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11232))))
@@ -71567,7 +71567,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(69709))
+		t3 := m._strcspn(v3, i32(69705))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -71734,7 +71734,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(22192), v3)
+		t4 := m._sprintf(v1, i32(22188), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -71750,7 +71750,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(69225), v3+i32(16))
+	t1 := m._sprintf(v0, i32(69221), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -71791,7 +71791,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(22192), v3)
+		t5 := m._sprintf(v4, i32(22188), v3)
 		v0 = t5
 	}
 l1:
@@ -71812,17 +71812,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(60701), i32(4))
+				t1 := m._strncmp(v1, i32(60697), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(54302), i32(10))
+				t2 := m._strncmp(v1, i32(54257), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(54324), i32(6))
+				t3 := m._strncmp(v1, i32(54279), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -71834,7 +71834,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(30919), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(30915), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -71846,14 +71846,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(30928), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(30924), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(68829))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(68825))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -71889,7 +71889,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(22192), v3)
+		t11 := m._sprintf(v0, i32(22188), v3)
 		v2 = t11
 	}
 l4:
@@ -71902,7 +71902,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(59039), v4)
+	t1 := m._sprintf(v0, i32(59035), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -72084,7 +72084,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(12095), t12, i32(3))
+					t13 := m._memchr(i32(12091), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -72101,7 +72101,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(12095), t14, i32(3))
+						t15 := m._memchr(i32(12091), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -72227,19 +72227,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(53978), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(53933), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(54238), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(54193), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(54037), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(53992), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(54009), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(53964), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -72253,9 +72253,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+23792))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+23788))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+23785))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+23781))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -72264,7 +72264,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(61162), v2)
+	_ = m._snprintf(v0, i32(256), i32(61158), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -72882,7 +72882,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(59041), i32(7))
+				t21 := m._memcmp(t20, i32(59037), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -72931,7 +72931,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(59041), i32(7))
+				t27 := m._memcmp(t26, i32(59037), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -73037,7 +73037,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(29457), v4)
+			_ = m._snprintf(v3, i32(1536), i32(29453), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -73048,21 +73048,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(29695), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(29691), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(29337), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(29333), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(29572), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(29568), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -73125,7 +73125,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(26076), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(26072), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -73136,9 +73136,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(32255)
+		p30 := i32(32251)
 		if v6 != 0 {
-			p30 = i32(28549)
+			p30 = i32(28545)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -73147,7 +73147,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(31112), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(31108), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -73156,9 +73156,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(32255)
+		p38 := i32(32251)
 		if v6 != 0 {
-			p38 = i32(28549)
+			p38 = i32(28545)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -73167,12 +73167,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(31112), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(31108), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(50173), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(50128), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -73203,7 +73203,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(59041), i32(7))
+						t47 := m._memcmp(t46, i32(59037), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -73253,7 +73253,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(59041), i32(7))
+							t55 := m._memcmp(t54, i32(59037), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -73287,20 +73287,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(42876)
-			v6 = i32(34731)
+			v5 = i32(42872)
+			v6 = i32(34727)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(41420)
-		v6 = i32(27991)
+		v5 = i32(41416)
+		v6 = i32(27987)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(50305), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(50260), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -73343,7 +73343,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(22915)
+			v2 = i32(22911)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -73390,7 +73390,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(26485)
+				v2 = i32(26481)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -73403,11 +73403,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(23046)
+			v2 = i32(23042)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(39866), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(39862), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -73420,7 +73420,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(22928)
+				v2 = i32(22924)
 				goto l36
 			}
 		l35:
@@ -73451,16 +73451,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(22928)
+			p80 := i32(22924)
 			if v1&i32(1) != 0 {
-				p80 = i32(26475)
+				p80 = i32(26471)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(42714), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(42710), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -73531,28 +73531,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(69713)
+				v1 = i32(69709)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(69268)
+			v1 = i32(69264)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(69713)
+			p10 := i32(69709)
 			if v8 != 0 {
-				p10 = i32(69287)
+				p10 = i32(69283)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(69713)
+			p12 := i32(69709)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(30840), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(30836), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -73640,16 +73640,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(69504))
+			t2 := m._strcspn(v0, i32(69500))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(0xb999))
+			t3 := m._strspn(v0, i32(47468))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(69329), i32(4))
+			t4 := m._strncmp(v0, i32(69325), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -73736,97 +73736,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(49180))
+		t0 := m._rlk_wire_is_error(v0, i32(49135))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(51179))
+		t1 := m._rlk_wire_is_error(v0, i32(51134))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(50002))
+		t2 := m._rlk_wire_is_error(v0, i32(49957))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(51140))
+		t3 := m._rlk_wire_is_error(v0, i32(51095))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(47571))
+		t4 := m._rlk_wire_is_error(v0, i32(47526))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(49776))
+		t5 := m._rlk_wire_is_error(v0, i32(49731))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(51548))
+		t6 := m._rlk_wire_is_error(v0, i32(51503))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(51576))
+		t7 := m._rlk_wire_is_error(v0, i32(51531))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(50009))
+		t8 := m._rlk_wire_is_error(v0, i32(49964))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(49403))
+		t9 := m._rlk_wire_is_error(v0, i32(49358))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(49110))
+		t10 := m._rlk_wire_is_error(v0, i32(49065))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(53453))
+		t11 := m._rlk_wire_is_error(v0, i32(53408))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(51164))
+		t12 := m._rlk_wire_is_error(v0, i32(51119))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(49787))
+		t13 := m._rlk_wire_is_error(v0, i32(49742))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(49764))
+		t14 := m._rlk_wire_is_error(v0, i32(49719))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(51588))
+		t15 := m._rlk_wire_is_error(v0, i32(51543))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -73834,7 +73834,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(73280))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(73264))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -73876,7 +73876,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(73284))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(73268))))
 			return t20
 		}
 	l1:
@@ -73887,12 +73887,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(73156))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(73140))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(69237))
+	t0 := m._strstr(v0, i32(69233))
 	v1 = t0
 	mem := m.memory
 	{
@@ -73903,7 +73903,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(26351))
+			t2 := m._strstr(v0, i32(26347))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -73952,7 +73952,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(68823))
+			t6 := m._strstr(v0, i32(68819))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -73998,11 +73998,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(37306))
+		t10 := m._strstr(v0, i32(37302))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(21768))
+		t11 := m._strstr(v0, i32(21764))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -74016,7 +74016,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(50002))
+		t0 := m._rlk_wire_is_error(v0, i32(49957))
 		if t0 == 0 {
 			goto l0
 		}
@@ -74024,7 +74024,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(69237))
+		t2 := m._strstr(v0, i32(69233))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -74077,9 +74077,9 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 	l2:
 		t7 := v3
 		t8 := v2
-		p6 := i32(69713)
+		p6 := i32(69709)
 		if v1 != 0 {
-			p6 = i32(36970)
+			p6 = i32(36966)
 		}
 		m._rlk_encode_get(t7, t8, p6)
 		mem = m.memory
@@ -74257,7 +74257,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(10713))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(51598)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(51553)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -74306,7 +74306,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			v6 = t27
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(28706))
+		m._rlk_encode_get(v1, v6, i32(28702))
 		mem = m.memory
 		{
 			t28 := int32(load32(mem, uint32(v0)))
@@ -74448,7 +74448,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(10713))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(51598)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(51553)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -74532,13 +74532,13 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 	store64(mem, uint64(uint32(v3))+176, uint64(v2))
 	mem[uint64(uint32(v3))+184] = byte(v6)
 	t16 := v3
-	p15 := i32(69713)
+	p15 := i32(69709)
 	if v5 != 0 {
 		p15 = v0 + v5<<6 + i32(7902)
 	}
 	store32(mem, uint64(uint32(t16))+168, uint32(p15))
 	v5 = v0 + i32(10488)
-	_ = m._snprintf(v5, i32(160), i32(30934), v3)
+	_ = m._snprintf(v5, i32(160), i32(30930), v3)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(9264)), uint64(v1))
 	t18 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -74597,7 +74597,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(10288)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(10355)))
-	_ = m._snprintf(v0+i32(10488), i32(160), i32(30934), v2)
+	_ = m._snprintf(v0+i32(10488), i32(160), i32(30930), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+10464, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -74803,7 +74803,7 @@ func (m *Module) fn757(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(51598))
+		m._rlk_link_unexpected(v0, i32(51553))
 		mem = m.memory
 		goto l0
 	l3:
@@ -74847,7 +74847,7 @@ func (m *Module) fn758(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(9392)
-					_ = m._snprintf(v4, i32(160), i32(31865), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(31861), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -74855,7 +74855,7 @@ func (m *Module) fn758(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(38866))
+					m._rlk_link_fail(v0, i32(1), i32(38862))
 					mem = m.memory
 					goto l0
 				}
@@ -74890,22 +74890,22 @@ func (m *Module) fn758(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10355)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(46486), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(46441), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9384])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(47583)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(47538)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(49138)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(49093)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(149), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(49641)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(49596)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(49138)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(49093)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9392)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(149), i32(5), v3+i32(76), i32(0))
@@ -74942,13 +74942,13 @@ func (m *Module) fn758(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(49138))
+				m._rlk_link_unexpected(v0, i32(49093))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t23 := int32(load32(mem, uint64(uint32(v1))+28))
-					t24 := m._rlk_reply_says(t23, i32(32272))
+					t24 := m._rlk_reply_says(t23, i32(32268))
 					mem = m.memory
 					if t24 != 0 {
 						goto l11
@@ -75182,21 +75182,21 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9272)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9388, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(51598)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(51553)))
 				m._rlk_link_ask(v0, i32(150), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(49164)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(53952)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(49641)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(53952)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(49119)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(53907)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(49596)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(53907)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(49138)))
+				store32(mem, uint32(v3), uint32(i32(49093)))
 				m._rlk_link_ask(v0, i32(151), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(42470))
+		m._rlk_link_unexpected(v0, i32(42466))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -75224,7 +75224,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(69713)
+	v4 = i32(69709)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -75234,7 +75234,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(69713)
+		p5 := i32(69709)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -75246,7 +75246,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(54472))
+			t6 := m._strspn(v4, i32(54427))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -75325,7 +75325,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(23302))
+	m._rlk_link_unexpected(v0, i32(23298))
 	mem = m.memory
 	goto l2
 l1:
@@ -75344,7 +75344,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+48, uint32(t15))
-		_ = m._snprintf(v0+i32(10648), i32(64), i32(31865), v2+i32(48))
+		_ = m._snprintf(v0+i32(10648), i32(64), i32(31861), v2+i32(48))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -75403,30 +75403,30 @@ l3:
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(176), i32(1078), i32(36968), v2+i32(32))
+			_ = m._snprintf(v2+i32(176), i32(1078), i32(36964), v2+i32(32))
 			mem = m.memory
 			t32 := int64(load64(mem, uint64(uint32(v0))+9264))
 			store64(mem, uint64(uint32(v2))+16, uint64(t32))
-			_ = m._snprintf(v2+i32(144), i32(24), i32(22397), v2+i32(16))
+			_ = m._snprintf(v2+i32(144), i32(24), i32(22393), v2+i32(16))
 			mem = m.memory
 			t34 := v2
 			v1 = v1 + v4*i32(312)
 			t35 := int64(load64(mem, uint32(v1+i32(1144))))
 			store64(mem, uint32(t34), uint64(t35))
-			_ = m._snprintf(v2+i32(112), i32(24), i32(22397), v2)
+			_ = m._snprintf(v2+i32(112), i32(24), i32(22393), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+104, uint32(v1+i32(840)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(10355)))
-			t37 := int32(load32(mem, uint64(uint32(i32(74912)))+304))
+			t37 := int32(load32(mem, uint64(uint32(i32(74896)))+304))
 			store32(mem, uint64(uint32(v2))+80, uint32(t37))
-			store32(mem, uint64(uint32(v2))+76, uint32(i32(51159)))
+			store32(mem, uint64(uint32(v2))+76, uint32(i32(51114)))
 			t38 := int32(mem[uint32(v0+i32(9552))])
 			v1 = t38
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(56988)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(56984)))
 			t40 := v2
-			p39 := i32(59024)
+			p39 := i32(59020)
 			if v1 != 0 {
-				p39 = i32(56988)
+				p39 = i32(56984)
 			}
 			store32(mem, uint64(uint32(t40))+108, uint32(p39))
 			store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(112)))
@@ -75511,7 +75511,7 @@ func (m *Module) fn763(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(23286))
+		m._rlk_link_unexpected(v0, i32(23282))
 		mem = m.memory
 		goto l0
 	l4:
@@ -75561,17 +75561,17 @@ func (m *Module) _check_and_finish(v0 int32, v1, v2 int64) {
 		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(10288)))
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
 		store32(mem, uint32(v3), uint32(v0+i32(10355)))
-		_ = m._snprintf(v3+i32(64), i32(160), i32(30934), v3)
+		_ = m._snprintf(v3+i32(64), i32(160), i32(30930), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(59024)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(56988)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(53952)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(59020)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(56984)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(53907)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(55140)))
-		t7 := int32(load32(mem, uint64(uint32(i32(74912)))+16))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(55136)))
+		t7 := int32(load32(mem, uint64(uint32(i32(74896)))+16))
 		store32(mem, uint64(uint32(v3))+32, uint32(t7))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(51159)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(51114)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m._rlk_link_ask(v0, i32(153), i32(9), v3+i32(28), i32(0))
 		goto l3
@@ -75593,7 +75593,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(23323))
+			m._rlk_link_unexpected(v0, i32(23319))
 			return
 		case 3:
 			{
@@ -75612,11 +75612,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(53566))
+				t6 := m._rlk_wire_is_error(t5, i32(0xd111))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(33930), i32(0))
+				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(33926), i32(0))
 				goto l1
 			}
 		l5:
@@ -75624,7 +75624,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(9068), i32(26507), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(9068), i32(26503), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -75642,9 +75642,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(56988)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(56984)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(51159)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(51114)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11232))
@@ -75665,17 +75665,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(59024)
+	p5 := i32(59020)
 	if t4 != 0 {
-		p5 = i32(56988)
+		p5 = i32(56984)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(59024)
+	p8 := i32(59020)
 	if t7 != 0 {
-		p8 = i32(56988)
+		p8 = i32(56984)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -75736,7 +75736,7 @@ l5:
 			p23 = i64(0)
 		}
 		store64(mem, uint64(uint32(t22))+24, uint64(p23))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(22350), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(22346), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -75746,7 +75746,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(10288)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(30313), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(30309), v5)
 	}
 l7:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -75757,7 +75757,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(74912)))+64))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(74896)))+64))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(154), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -75803,7 +75803,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(4))
 			mem = m.memory
-			v5 = i32(26543)
+			v5 = i32(26539)
 			{
 				t9 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t9 != 0 {
@@ -75816,7 +75816,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t11 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9068), i32(26496), i32(0), v1, i32(4))
+					m._rlk_server_error_about(v0, v0+i32(9068), i32(26492), i32(0), v1, i32(4))
 					mem = m.memory
 					t12 := int32(mem[uint32(v4+i32(59))])
 					if t12 != 0 {
@@ -75841,21 +75841,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9388)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(51598)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(51553)))
 					m._rlk_link_ask(v0, i32(150), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(49164)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(53952)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(49641)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(53952)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(49119)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(53907)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(49596)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(53907)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(49138)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(49093)))
 					m._rlk_link_ask(v0, i32(151), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(42682)
+				v5 = i32(42678)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -75868,7 +75868,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(0xaa33)
+				v5 = i32(43567)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9068), v5, i32(0), v1, i32(4))
@@ -75890,7 +75890,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(75232)
+		p0 := i32(75216)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -75901,7 +75901,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(75296), i32(26))
+		t3 := m._memmem(t2, v2, i32(75280), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -75912,7 +75912,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(75264)
+		p5 := i32(75248)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -76118,9 +76118,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+60820))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+60816))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+60812))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+60808))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -76128,7 +76128,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(75323))
+			t4 := m._strstr(v1, i32(75307))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -76237,14 +76237,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(38541))
+			t21 := m._strcmp(v0, i32(38537))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+25835))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+25831))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+25827))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+25823))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -76254,7 +76254,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(75333))
+				t24 := m._strstr(v1, i32(75317))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -76270,7 +76270,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(74912) + v2<<4
+		v4 = i32(74896) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -76282,7 +76282,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(31865), v3)
+		_ = m._snprintf(v0, i32(128), i32(31861), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -76316,7 +76316,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(69504))
+					t5 := m._strcspn(v4, i32(69500))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -76351,12 +76351,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(69713)
+		p13 := i32(69709)
 		if v3 != 0 {
-			p13 = i32(69504)
+			p13 = i32(69500)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(30885), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(30881), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -76369,7 +76369,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(44176))
+		t1 := m._rlk_reply_says(v0, i32(44172))
 		v1 = t1
 	}
 l0:
@@ -76379,15 +76379,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(44172), i32(19))
+		t0 := m._strncmp(v0, i32(44168), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(41539), i32(35))
+		t1 := m._strncmp(v0, i32(41535), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(68497))
+		t2 := m._rlk_reply_denies(v0, i32(68493))
 		v1 = t2
 	}
 l0:
@@ -76449,7 +76449,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(69346), i32(6))
+		t1 := m._strncmp(v2, i32(69342), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -76460,7 +76460,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(54472))
+		t3 := m._strspn(v2, i32(54427))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -76474,7 +76474,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(54331))
+		t6 := m._strspn(v2, i32(54286))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -76484,7 +76484,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(54472))
+		t9 := m._strspn(v5+i32(1), i32(54427))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -76519,18 +76519,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(69713)
+		p15 := i32(69709)
 		if v0 != 0 {
-			p15 = i32(47472)
+			p15 = i32(47427)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(69713)
+		p17 := i32(69709)
 		if v0 != 0 {
-			p17 = i32(47485)
+			p17 = i32(47440)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(30829), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(30825), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -76598,7 +76598,7 @@ func (m *Module) fn779(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(69713)
+	p2 := i32(69709)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -76611,7 +76611,7 @@ func (m *Module) fn779(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(69713)
+	p7 := i32(69709)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -76642,7 +76642,7 @@ func (m *Module) fn779(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(75264), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(75248), i32(0))
 	}
 l0:
 	{
@@ -76651,7 +76651,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69392), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69388), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -76668,29 +76668,29 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(53453))
+			t20 := m._rlk_wire_is_error(v6, i32(53408))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(51164))
+			t21 := m._rlk_wire_is_error(v6, i32(51119))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(49787))
+			t22 := m._rlk_wire_is_error(v6, i32(49742))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(49764))
+			t23 := m._rlk_wire_is_error(v6, i32(49719))
 			if t23 != 0 {
 				goto l5
 			}
-			t24 := m._rlk_reply_says(v6, i32(21759))
+			t24 := m._rlk_reply_says(v6, i32(21755))
 			if t24 == 0 {
 				goto l4
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69444), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(69440), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -76705,10 +76705,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(43447), i32(0))
+			_ = m._snprintf(v9, v2, i32(43443), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(43007), i32(0))
+			_ = m._snprintf(v9, v2, i32(43003), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -76735,21 +76735,21 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(69346), i32(6))
+				t38 := m._strncmp(v6, i32(69342), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(53453)
+				v7 = i32(53408)
 				goto l12
 			}
 		l11:
-			v7 = i32(21745)
-			t39 := m._rlk_reply_says(v6, i32(21759))
+			v7 = i32(21741)
+			t39 := m._rlk_reply_says(v6, i32(21755))
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(49110)
-			t40 := m._rlk_reply_says(v6, i32(23348))
+			v7 = i32(49065)
+			t40 := m._rlk_reply_says(v6, i32(23344))
 			if t40 == 0 {
 				goto l13
 			}
@@ -76774,7 +76774,7 @@ l10:
 				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(4096)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v7))
 				v7 = i32(50)
-				t45 := m._snprintf(v5+i32(224), i32(384), i32(31308), v5+i32(64))
+				t45 := m._snprintf(v5+i32(224), i32(384), i32(31304), v5+i32(64))
 				v8 = t45
 				goto l15
 			}
@@ -76792,12 +76792,12 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(75360), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(75344), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
 			v7 = i32(49)
-			t49 := m._snprintf(v5+i32(224), i32(384), i32(31243), v5+i32(48))
+			t49 := m._snprintf(v5+i32(224), i32(384), i32(31239), v5+i32(48))
 			v8 = t49
 		}
 	l15:
@@ -76820,21 +76820,21 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(69346), i32(6))
+				t50 := m._strncmp(v6, i32(69342), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v1 = i32(53453)
+				v1 = i32(53408)
 				goto l19
 			}
 		l18:
-			v1 = i32(21745)
-			t51 := m._rlk_reply_says(v6, i32(21759))
+			v1 = i32(21741)
+			t51 := m._rlk_reply_says(v6, i32(21755))
 			if t51 != 0 {
 				goto l19
 			}
-			v1 = i32(49110)
-			t52 := m._rlk_reply_says(v6, i32(23348))
+			v1 = i32(49065)
+			t52 := m._rlk_reply_says(v6, i32(23344))
 			if t52 == 0 {
 				goto l20
 			}
@@ -76851,12 +76851,12 @@ l17:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t56 := v5
-		p55 := i32(28690)
+		p55 := i32(28686)
 		if v6 == i32(1) {
-			p55 = i32(27193)
+			p55 = i32(27189)
 		}
 		store32(m.memory, uint64(uint32(t56))+32, uint32(p55))
-		_ = m._snprintf(v5+i32(224), i32(304), i32(31090), v5+i32(32))
+		_ = m._snprintf(v5+i32(224), i32(304), i32(31086), v5+i32(32))
 		{
 			if v8 != 0 {
 				goto l21
@@ -76868,17 +76868,17 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v1))
 			t61 := v5
-			p60 := i32(43585)
+			p60 := i32(43581)
 			if v7 == i32(50) {
-				p60 = i32(38549)
+				p60 = i32(38545)
 			}
 			store32(m.memory, uint64(uint32(t61))+20, uint32(p60))
-			_ = m._snprintf(v5+i32(688), i32(192), i32(31571), v5+i32(16))
+			_ = m._snprintf(v5+i32(688), i32(192), i32(31567), v5+i32(16))
 			goto l22
 		}
 	l21:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(688), i32(192), i32(31865), v5)
+		_ = m._snprintf(v5+i32(688), i32(192), i32(31861), v5)
 	l22:
 		t64 := m._strlen(v5 + i32(688))
 		t65 := m._strlen(v5 + i32(224))
@@ -76898,7 +76898,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(69413), v6)
+	m._rlk_node_error_set(v1, v3, i32(69409), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -76987,28 +76987,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+43477))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+43473))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+43471))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+43467))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+43463))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+43459))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43455))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43451))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43447))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43443))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+43038))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+43034))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+43031))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+43027))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+43023))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+43019))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+43015))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+43011))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+43007))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+43003))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -77035,7 +77035,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(69713)
+	p3 := i32(69709)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -77047,19 +77047,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(47549))
+		t0 := m._rlk_wire_is_error(v0, i32(47504))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(51548))
+		t1 := m._rlk_wire_is_error(v0, i32(51503))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(49776))
+		t2 := m._rlk_wire_is_error(v0, i32(49731))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(47571))
+		t3 := m._rlk_wire_is_error(v0, i32(47526))
 		v1 = t3
 	}
 l0:
@@ -77069,7 +77069,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10088)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(34724))
+		t1 := m._strcmp(v0, i32(34720))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -77079,7 +77079,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(37315))
+	t0 := m._strcmp(v0+i32(10152), i32(37311))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -77087,7 +77087,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(34635))
+	t0 := m._strcmp(v0+i32(10152), i32(34631))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -77109,11 +77109,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10353))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(44983), v0+i32(10355))
+		_ = m._info_field(t2, i32(44979), v0+i32(10355))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(30156), v2)
+			t5 := m._info_field(t4, i32(30152), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -77127,18 +77127,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(36579), v2)
+			t8 := m._info_field(t7, i32(36575), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(46593), i32(0))
+			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(46548), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(41720), v2)
+			t10 := m._info_field(t9, i32(41716), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -77151,12 +77151,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(25683), v2)
+			t13 := m._info_field(t12, i32(25679), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(55228), i32(3))
+			t14 := m._memcmp(v2, i32(55224), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10283)
 			var p16 int32
@@ -77168,7 +77168,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(28713), v2)
+			t18 := m._info_field(t17, i32(28709), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -77183,13 +77183,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(44910), v0+i32(10288))
+		_ = m._info_field(t22, i32(44906), v0+i32(10288))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(46636), v2+i32(64))
+				t25 := m._info_field(v4, i32(46591), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -77199,12 +77199,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(55228), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(55224), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(27200), v2+i32(64))
+			t27 := m._info_field(v4, i32(27196), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -77214,7 +77214,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(45671), v2+i32(64))
+			t29 := m._info_field(v4, i32(45667), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -77231,19 +77231,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10286)
-		t33 := m._info_field(v4, i32(49992), v2+i32(64))
+		t33 := m._info_field(v4, i32(49947), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10152)
-		_ = m._info_field(t35, i32(42956), v4)
+		_ = m._info_field(t35, i32(42952), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(42967), v4)
+		_ = m._info_field(t37, i32(42963), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(21773), v0+i32(10216))
+		_ = m._info_field(t39, i32(21769), v0+i32(10216))
 		mem = m.memory
 		v4 = v0 + i32(10024)
 		t41 := int32(mem[uint32(v4)])
@@ -77251,14 +77251,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(36594), v4)
+		t43 := m._info_field(t42, i32(0x8eee), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+28694))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+28690))
 		store16(mem, uint32(v0+i32(9964)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+28690))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+28686))
 		store32(mem, uint64(uint32(v0))+9960, uint32(t45))
 	}
 l0:
@@ -77289,11 +77289,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(69708))
+			t4 := m._strcspn(v0, i32(69704))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(30360), v3)
+			_ = m._snprintf(v2, i32(64), i32(30356), v3)
 			goto l0
 		}
 	l1:
@@ -77322,7 +77322,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(34724))
+		t2 := m._strcmp(v4, i32(34720))
 		if t2 != 0 {
 			goto l0
 		}
@@ -77332,23 +77332,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(34724), v1, i32(6))
+		t3 := m._memcmp(i32(34720), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+34727))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+34723))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+34724))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+34720))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(47009), v1, v2)
+		t6 := m._memcmp(i32(46964), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(38724), v1, v2)
+		t7 := m._memcmp(i32(38720), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -77356,11 +77356,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(68408), v3)
+	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(68404), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10088, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(34704), i32(0))
+	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(34700), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -77404,13 +77404,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(21502))
+				t10 := m._strcmp(v4, i32(21498))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(28702))
+				t12 := m._strcmp(t11, i32(28698))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -77422,13 +77422,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(46581))
+				t15 := m._strcmp(v4, i32(46536))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(26386))
+				t17 := m._strcmp(t16, i32(26382))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -77440,13 +77440,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(39158))
+				t20 := m._strcmp(v4, i32(39154))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(35863))
+				t22 := m._strcmp(t21, i32(35859))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -77457,7 +77457,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(41864))
+			t25 := m._strcmp(v4, i32(41860))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -77520,46 +77520,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(34500))
+					t9 := m._strcmp(v10, i32(34496))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(30360), v2)
+					_ = m._snprintf(v3, i32(64), i32(30356), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(36600))
+					t12 := m._strcmp(v10, i32(36596))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(30360), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(30356), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(43041))
+					t15 := m._strcmp(v10, i32(43037))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(30360), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(30356), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(41720))
+					t18 := m._strcmp(v10, i32(41716))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -77571,12 +77571,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(36579))
+				t21 := m._strcmp(v10, i32(36575))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(46593), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(46548), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -77704,9 +77704,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10354))])
-	p1 := i32(27885)
+	p1 := i32(27881)
 	if t0 != 0 {
-		p1 = i32(27898)
+		p1 = i32(27894)
 	}
 	return p1
 }
@@ -77718,12 +77718,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(49704)
+		v1 = i32(49659)
 		t1 := int32(m.memory[uint32(v0+i32(10353))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(49749)
+		v1 = i32(49704)
 		t2 := int32(m.memory[uint64(uint32(v0))+10776])
 		if t2 == 0 {
 			goto l0
@@ -77732,18 +77732,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(12098))
+				t3 := m._strcspn(v0, i32(12094))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(35866), i32(5))
+				t4 := m._memcmp(v0, i32(35862), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(49726)
+				return i32(49681)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(69504))
+			t5 := m._strcspn(v0, i32(69500))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -77775,18 +77775,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(12098))
+				t2 := m._strcspn(v0, i32(12094))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(35866), i32(5))
+				t3 := m._memcmp(v0, i32(35862), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(69504))
+			t4 := m._strcspn(v0, i32(69500))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -77833,18 +77833,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(8996))))
 		if t1 == 0 {
-			m.___assert_fail(i32(58940), i32(46864), i32(312), i32(36731))
+			m.___assert_fail(i32(58936), i32(46819), i32(312), i32(36727))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7440)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(51056), i32(46864), i32(313), i32(36731))
+			m.___assert_fail(i32(51011), i32(46819), i32(313), i32(36727))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7755))])
 		if t3 != 0 {
-			m.___assert_fail(i32(45703), i32(46864), i32(314), i32(36731))
+			m.___assert_fail(i32(45699), i32(46819), i32(314), i32(36727))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -77852,7 +77852,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7754))] = byte(i32(0))
 		store32(mem, uint64(uint32(v1))+48, uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(7728), i32(26), i32(31036), v1+i32(48))
+		_ = m._snprintf(v0+i32(7728), i32(26), i32(31032), v1+i32(48))
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(7696)
@@ -77886,7 +77886,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		t20 := int64(load64(mem, uint64(uint32(v1))+64))
 		store64(mem, uint32(v1), uint64(t20))
 		{
-			t21 := m._rlk_dial(v1, i32(75384), v0+i32(7444), v0+i32(7760))
+			t21 := m._rlk_dial(v1, i32(75368), v0+i32(7444), v0+i32(7760))
 			mem = m.memory
 			v3 = t21
 			if v3 != 0 {
@@ -77961,7 +77961,7 @@ func (m *Module) fn801(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v5 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(31865), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(31861), v2)
 			mem = m.memory
 		}
 	l1:
@@ -78024,7 +78024,7 @@ func (m *Module) fn802(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v1 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(31865), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(31861), v2)
 			mem = m.memory
 		}
 	l2:
@@ -78076,7 +78076,7 @@ func (m *Module) fn803(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(31865), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(31861), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -78140,11 +78140,11 @@ func (m *Module) fn803(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(38434) {
+				if v0+i32(324) == i32(38430) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(38434)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(31865), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(38430)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(31861), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -78158,7 +78158,7 @@ func (m *Module) fn803(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(53110)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(53065)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -78189,11 +78189,11 @@ func (m *Module) fn803(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(38434) {
+			if v0+i32(324) == i32(38430) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(38434)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31865), v1)
+			store32(mem, uint32(v1), uint32(i32(38430)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31861), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -78268,16 +78268,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(49657)
+				p12 := i32(49612)
 				if v1 != 0 {
-					p12 = i32(51186)
+					p12 = i32(51141)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(31865), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(31861), v3)
 				mem = m.memory
 			}
 		l2:
@@ -78329,7 +78329,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(50002), i32(6))
+							t7 := m._strncmp(v0, i32(49957), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -78338,7 +78338,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._rlk_reply_says(v0, i32(44176))
+						t8 := m._rlk_reply_says(v0, i32(44172))
 						mem = m.memory
 						v0 = t8
 					}
@@ -78375,7 +78375,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m._memcmp(t17, i32(43305), i32(9))
+					t18 := m._memcmp(t17, i32(43301), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -78417,11 +78417,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(53090) {
+			if v0+i32(324) == i32(53045) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(53090)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(31865), v3)
+			store32(mem, uint32(v3), uint32(i32(53045)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(31861), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -78506,7 +78506,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(42847), i32(7))
+				t14 := m._memcmp(t13, i32(42843), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -78525,11 +78525,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(324) == i32(23059) {
+			if v0+i32(324) == i32(23055) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(23059)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31865), v3)
+			store32(mem, uint32(v3), uint32(i32(23055)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(31861), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -78592,119 +78592,119 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l6:
 		t32 := int32(int8(mem[uint64(uint32(v4))+1]))
-		t33 := m._memchr(i32(75408), t32, i32(16))
+		t33 := m._memchr(i32(75392), t32, i32(16))
 		mem = m.memory
 		v6 = t33
 		if v6 == 0 {
 			goto l0
 		}
 		t34 := int32(int8(mem[uint64(uint32(v4))+2]))
-		t35 := m._memchr(i32(75408), t34, i32(16))
+		t35 := m._memchr(i32(75392), t34, i32(16))
 		mem = m.memory
 		v7 = t35
 		if v7 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v4))+3]))
-		t37 := m._memchr(i32(75408), t36, i32(16))
+		t37 := m._memchr(i32(75392), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v4))+4]))
-		t39 := m._memchr(i32(75408), t38, i32(16))
+		t39 := m._memchr(i32(75392), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v4))+5]))
-		t41 := m._memchr(i32(75408), t40, i32(16))
+		t41 := m._memchr(i32(75392), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v4))+6]))
-		t43 := m._memchr(i32(75408), t42, i32(16))
+		t43 := m._memchr(i32(75392), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v4))+7]))
-		t45 := m._memchr(i32(75408), t44, i32(16))
+		t45 := m._memchr(i32(75392), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v4))+8]))
-		t47 := m._memchr(i32(75408), t46, i32(16))
+		t47 := m._memchr(i32(75392), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(75408)+(v11-i32(75408)+(v10-i32(75408)+(v9-i32(75408)+(v8-i32(75408)+(v7-i32(75408)+(v6-i32(75408))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75408)+v13))
+		store32(mem, uint64(uint32(v3))+20, uint32((v12-i32(75392)+(v11-i32(75392)+(v10-i32(75392)+(v9-i32(75392)+(v8-i32(75392)+(v7-i32(75392)+(v6-i32(75392))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75392)+v13))
 		t48 := int32(int8(mem[uint64(uint32(v4))+9]))
-		t49 := m._memchr(i32(75408), t48, i32(16))
+		t49 := m._memchr(i32(75392), t48, i32(16))
 		mem = m.memory
 		v6 = t49
 		if v6 == 0 {
 			goto l0
 		}
 		t50 := int32(int8(mem[uint64(uint32(v4))+10]))
-		t51 := m._memchr(i32(75408), t50, i32(16))
+		t51 := m._memchr(i32(75392), t50, i32(16))
 		mem = m.memory
 		v7 = t51
 		if v7 == 0 {
 			goto l0
 		}
 		t52 := int32(int8(mem[uint64(uint32(v4))+11]))
-		t53 := m._memchr(i32(75408), t52, i32(16))
+		t53 := m._memchr(i32(75392), t52, i32(16))
 		mem = m.memory
 		v8 = t53
 		if v8 == 0 {
 			goto l0
 		}
 		t54 := int32(int8(mem[uint64(uint32(v4))+12]))
-		t55 := m._memchr(i32(75408), t54, i32(16))
+		t55 := m._memchr(i32(75392), t54, i32(16))
 		mem = m.memory
 		v9 = t55
 		if v9 == 0 {
 			goto l0
 		}
 		t56 := int32(int8(mem[uint64(uint32(v4))+13]))
-		t57 := m._memchr(i32(75408), t56, i32(16))
+		t57 := m._memchr(i32(75392), t56, i32(16))
 		mem = m.memory
 		v10 = t57
 		if v10 == 0 {
 			goto l0
 		}
 		t58 := int32(int8(mem[uint64(uint32(v4))+14]))
-		t59 := m._memchr(i32(75408), t58, i32(16))
+		t59 := m._memchr(i32(75392), t58, i32(16))
 		mem = m.memory
 		v11 = t59
 		if v11 == 0 {
 			goto l0
 		}
 		t60 := int32(int8(mem[uint64(uint32(v4))+15]))
-		t61 := m._memchr(i32(75408), t60, i32(16))
+		t61 := m._memchr(i32(75392), t60, i32(16))
 		mem = m.memory
 		v12 = t61
 		if v12 == 0 {
 			goto l0
 		}
 		t62 := int32(int8(mem[uint64(uint32(v4))+16]))
-		t63 := m._memchr(i32(75408), t62, i32(16))
+		t63 := m._memchr(i32(75392), t62, i32(16))
 		mem = m.memory
 		v13 = t63
 		if v13 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(75408)+(v11-i32(75408)+(v10-i32(75408)+(v9-i32(75408)+(v8-i32(75408)+(v7-i32(75408)+(v6-i32(75408))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75408)+v13))
+		store32(mem, uint64(uint32(v3))+24, uint32((v12-i32(75392)+(v11-i32(75392)+(v10-i32(75392)+(v9-i32(75392)+(v8-i32(75392)+(v7-i32(75392)+(v6-i32(75392))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(75392)+v13))
 		{
 			if v5 != i32(121) {
 				goto l7
@@ -78719,7 +78719,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t64 := int32(int8(mem[uint64(uint32(v4))+17]))
-			t65 := m._memchr(i32(75408), t64, i32(10))
+			t65 := m._memchr(i32(75392), t64, i32(10))
 			mem = m.memory
 			v5 = t65
 			if v5 == 0 {
@@ -78732,7 +78732,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l9:
 			{
 				t66 := v3
-				v4 = v4*i32(10) + (v5 - i32(75408))
+				v4 = v4*i32(10) + (v5 - i32(75392))
 				store32(mem, uint64(uint32(t66))+28, uint32(v4))
 				if v6 == v1 {
 					goto l8
@@ -78741,7 +78741,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t67 := int32(int8(mem[uint32(v5)]))
-				t68 := m._memchr(i32(75408), t67, i32(10))
+				t68 := m._memchr(i32(75392), t67, i32(10))
 				mem = m.memory
 				v5 = t68
 				if v5 != 0 {
@@ -78833,7 +78833,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(47178))
+		t3 := m._strspn(v0, i32(47133))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -78872,7 +78872,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(28617), i32(19))
+					t7 := m._memcmp(t6, i32(28613), i32(19))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -78916,7 +78916,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												goto l9
 											}
 											t17 := int32(load32(mem, uint64(uint32(v3))+28))
-											t18 := m._memcmp(t17, i32(38157), i32(12))
+											t18 := m._memcmp(t17, i32(38153), i32(12))
 											mem = m.memory
 											if t18 != 0 {
 												goto l9
@@ -79015,8 +79015,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v3 = i32(0)
-		v2 = i32(69713)
-		v4 = i32(69713)
+		v2 = i32(69709)
+		v4 = i32(69709)
 		v5 = i32(0)
 		{
 			t2 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -79053,7 +79053,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v6), uint32(v4), uint32(v5))
 			mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-			t11 := m._strspn(v6, i32(68839))
+			t11 := m._strspn(v6, i32(68835))
 			mem = m.memory
 			if t11 != v5 {
 				goto l3
@@ -79185,10 +79185,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v14 = i32(0)
-					v15 = i32(69713)
+					v15 = i32(69709)
 				l5:
 					v16 = i32(0)
-					v17 = i32(69713)
+					v17 = i32(69709)
 					{
 						if v11 != 0 {
 							goto l7
@@ -79238,7 +79238,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v15), uint32(v14))
 					mem[uint32(v3+v14+i32(44))] = byte(i32(0))
-					t29 := m._strspn(v6, i32(68839))
+					t29 := m._strspn(v6, i32(68835))
 					mem = m.memory
 					if t29 != v14 {
 						goto l2
@@ -79299,7 +79299,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								goto l14
 							}
 							t37 := int32(load32(mem, uint64(uint32(v13))+28))
-							t38 := m._memcmp(t37, i32(44904), i32(5))
+							t38 := m._memcmp(t37, i32(44900), i32(5))
 							mem = m.memory
 							if t38 != 0 {
 								goto l14
@@ -79318,7 +79318,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							t42 := int32(load32(mem, uint64(uint32(v4))+28))
 							memory_copy(mem, uint32(v3), uint32(t42), uint32(v12))
 							mem[uint32(v3+v12)] = byte(i32(0))
-							t43 := m._strspn(v3, i32(47178))
+							t43 := m._strspn(v3, i32(47133))
 							mem = m.memory
 							if t43 != v12 {
 								goto l13
@@ -79365,7 +79365,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l16
 						}
 						t51 := int32(load32(mem, uint64(uint32(v13))+28))
-						t52 := m._memcmp(t51, i32(28696), i32(5))
+						t52 := m._memcmp(t51, i32(28692), i32(5))
 						mem = m.memory
 						if t52 != 0 {
 							goto l16
@@ -79397,7 +79397,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v10 != i32(6) {
 									goto l17
 								}
-								t59 := m._memcmp(v4, i32(35952), i32(6))
+								t59 := m._memcmp(v4, i32(35948), i32(6))
 								mem = m.memory
 								if t59 != 0 {
 									goto l17
@@ -79647,7 +79647,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v11), uint32(v15))
 				mem[uint32(v4+i32(8)+v15)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(47178))
+				t53 := m._strspn(v4+i32(8), i32(47133))
 				mem = m.memory
 				if t53 != v15 {
 					goto l2
@@ -79736,7 +79736,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(42481), i32(9))
+							t67 := m._memcmp(v3, i32(42477), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -79772,7 +79772,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(38604), i32(6))
+							t73 := m._memcmp(v3, i32(38600), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -79901,7 +79901,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v17), uint32(v14))
 						mem[uint32(v4+i32(8)+v14+i32(44))] = byte(i32(0))
-						t99 := m._strspn(v10, i32(68839))
+						t99 := m._strspn(v10, i32(68835))
 						mem = m.memory
 						v15 = t99
 						if v11 == 0 {
@@ -79993,7 +79993,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v11 != i32(6) {
 								goto l21
 							}
-							t111 := m._memcmp(v20, i32(35504), i32(6))
+							t111 := m._memcmp(v20, i32(35500), i32(6))
 							mem = m.memory
 							if t111 != 0 {
 								goto l21
@@ -80253,7 +80253,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(60750)
+		v1 = i32(60746)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -80343,12 +80343,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(22855)
+					p7 := i32(22851)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(31118), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(31114), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -80357,23 +80357,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(49190)
+				p4 := i32(49145)
 				if v1 != 0 {
-					p4 = i32(49646)
+					p4 = i32(49601)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(30945), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(30941), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(61123), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(61119), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(31682), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(31678), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -80383,7 +80383,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(23660)
+						v5 = i32(23656)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -80397,7 +80397,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(23133)
+						v5 = i32(23129)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -80427,7 +80427,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(23133)
+					v5 = i32(23129)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -80446,38 +80446,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(33823)
+			v5 = i32(33819)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(45644)
+			v5 = i32(45640)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(45466)
+			v5 = i32(45462)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(44924)
+			v5 = i32(44920)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(39261)
+			v5 = i32(39257)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(39211)
+			v5 = i32(39207)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(50574)
+			v5 = i32(50529)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(31865), v2)
+			m._rlk_node_error_set(v0, v1, i32(31861), v2)
 		}
 	}
 l5:
@@ -80494,14 +80494,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(21528)
+		v3 = i32(21524)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(28843)
+	v3 = i32(28839)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -80509,7 +80509,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(59582), i32(8))
+				t4 := m._strncasecmp(v1, i32(59578), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -80521,7 +80521,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(59109), i32(9))
+				t5 := m._strncasecmp(v1, i32(59105), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -80532,7 +80532,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(59049), i32(9))
+				t6 := m._strncasecmp(v1, i32(59045), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -80541,7 +80541,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(59067), i32(10))
+				t7 := m._strncasecmp(v1, i32(59063), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -80550,7 +80550,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(59059), i32(7))
+				t8 := m._strncasecmp(v1, i32(59055), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -80563,7 +80563,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(59746), i32(17))
+					t9 := m._strncasecmp(v1, i32(59742), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -80572,7 +80572,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(59727), i32(18))
+					t10 := m._strncasecmp(v1, i32(59723), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -80581,7 +80581,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(59710), i32(16))
+					t11 := m._strncasecmp(v1, i32(59706), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -80589,8 +80589,8 @@ l0:
 					goto l10
 				}
 			l12:
-				v3 = i32(59609)
-				t12 := m._strncasecmp(v1, i32(59591), i32(17))
+				v3 = i32(59605)
+				t12 := m._strncasecmp(v1, i32(59587), i32(17))
 				if t12 != 0 {
 					goto l1
 				}
@@ -80601,11 +80601,11 @@ l0:
 		l4:
 			t13 := v0
 			v5 = v5 * i32(12)
-			t14 := int32(load32(m.memory, uint32(v5+i32(75448))))
+			t14 := int32(load32(m.memory, uint32(v5+i32(75432))))
 			store32(m.memory, uint64(uint32(t13))+1668, uint32(t14))
-			t15 := int32(load32(m.memory, uint32(v5+i32(75444))))
+			t15 := int32(load32(m.memory, uint32(v5+i32(75428))))
 			store32(m.memory, uint32(v0), uint32(t15))
-			t16 := int32(load32(m.memory, uint32(v5+i32(75440))))
+			t16 := int32(load32(m.memory, uint32(v5+i32(75424))))
 			t17 := m._strlen(t16)
 			t18 := v2
 			v5 = v1 + t17
@@ -80620,7 +80620,7 @@ l0:
 					goto l14
 				}
 			l13:
-				t20 := m._strcspn(v5, i32(68919))
+				t20 := m._strcspn(v5, i32(68915))
 				v4 = t20
 				{
 					{
@@ -80637,7 +80637,7 @@ l0:
 						}
 					}
 				l15:
-					v3 = i32(54856)
+					v3 = i32(54811)
 					t23 := m._strchr(v5+v4, i32(64))
 					if t23 != 0 {
 						goto l1
@@ -80671,7 +80671,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(21528)
+	v5 = i32(21524)
 	{
 		t29 := m._is_list(v1)
 		if t29 != 0 {
@@ -80722,9 +80722,9 @@ l18:
 				goto l24
 			}
 			v3 = v0 + i32(264)
-			t36 := m._strspn(v3, i32(59762))
+			t36 := m._strspn(v3, i32(59758))
 			v1 = v3 + t36
-			t37 := m._strcspn(v1, i32(59762))
+			t37 := m._strcspn(v1, i32(59758))
 			v6 = t37
 			t38 := m._strchr(v1, i32(58))
 			v5 = t38
@@ -80773,7 +80773,7 @@ l18:
 					if t44 == i32(47) {
 						goto l27
 					}
-					t45 := m._strcspn(v1, i32(69217))
+					t45 := m._strcspn(v1, i32(69213))
 					if uint32(v1+t45) >= uint32(v5) {
 						goto l26
 					}
@@ -80812,19 +80812,19 @@ l18:
 			}
 		l28:
 			v7 = v1 - v3
-			v4 = i32(60835)
+			v4 = i32(60831)
 			if v5 != 0 {
 				goto l31
 			}
 		l30:
-			v4 = i32(69713)
+			v4 = i32(69709)
 			v5 = i32(0)
 		l31:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(30831), v2)
+			_ = m._snprintf(v6, i32(272), i32(30827), v2)
 			t50 := int32(m.memory[uint32(v6)])
 			if t50 == 0 {
 				goto l32
@@ -80833,7 +80833,7 @@ l18:
 		l34:
 			{
 				v3 = v0 + v1
-				t51 := m._strncasecmp(v3+i32(1396), i32(75548), i32(9))
+				t51 := m._strncasecmp(v3+i32(1396), i32(75532), i32(9))
 				if t51 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -80844,7 +80844,7 @@ l18:
 					goto l23
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(60835), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(60831), i32(0))
 				goto l23
 			}
 		}
@@ -80871,8 +80871,8 @@ l23:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(54399))
-		t1 := m._strpbrk(v0+t0, i32(69699))
+		t0 := m._strcspn(v0, i32(54354))
+		t1 := m._strpbrk(v0+t0, i32(69695))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -80881,43 +80881,43 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(59582), i32(8))
+			t2 := m._strncasecmp(v0, i32(59578), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(59109), i32(9))
+			t3 := m._strncasecmp(v0, i32(59105), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(59049), i32(9))
+			t4 := m._strncasecmp(v0, i32(59045), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(59067), i32(10))
+			t5 := m._strncasecmp(v0, i32(59063), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(59059), i32(7))
+			t6 := m._strncasecmp(v0, i32(59055), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(59746), i32(17))
+			t7 := m._strncasecmp(v0, i32(59742), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(59727), i32(18))
+			t8 := m._strncasecmp(v0, i32(59723), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(59710), i32(16))
+			t9 := m._strncasecmp(v0, i32(59706), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(59591), i32(17))
+			t10 := m._strncasecmp(v0, i32(59587), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strpbrk(v0, i32(69699))
+			t11 := m._strpbrk(v0, i32(69695))
 			v0 = t11
 			if v0 != 0 {
 				goto l2
@@ -80951,7 +80951,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(25789)
+	v5 = i32(25785)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -80962,7 +80962,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(39790)
+		v5 = i32(39786)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -80973,7 +80973,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(34795)
+		p8 := i32(34791)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -80984,8 +80984,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(34749)
-		t9 := m._strncmp(v3, i32(54261), i32(4))
+		v5 = i32(34745)
+		t9 := m._strncmp(v3, i32(54216), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -81011,30 +81011,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(68919))
+	t1 := m._strcspn(v1, i32(68915))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(68920))
+	t4 := m._strpbrk(v1, i32(68916))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(54279))
+			t5 := m._strcspn(v1, i32(54234))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(54275))
+			t7 := m._strcspn(v1, i32(54230))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(59582)
+			p9 := i32(59578)
 			if t8 == i32(1) {
-				p9 = i32(59109)
+				p9 = i32(59105)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -81048,38 +81048,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(52969)
+			v3 = i32(52924)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(45777)
-			t12 := m._strstr(v4, i32(53960))
+			v3 = i32(45773)
+			t12 := m._strstr(v4, i32(53915))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(53969))
+			t13 := m._strstr(v4, i32(53924))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(49529)
-			t14 := m._strstr(v4, i32(54261))
+			v3 = i32(49484)
+			t14 := m._strstr(v4, i32(54216))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(54266))
+			t15 := m._strstr(v4, i32(54221))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(47625)
-			t16 := m._strstr(v4, i32(54216))
+			v3 = i32(47580)
+			t16 := m._strstr(v4, i32(54171))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(54227))
-			p18 := i32(23800)
+			t17 := m._strstr(v4, i32(54182))
+			p18 := i32(23796)
 			if t17 != 0 {
-				p18 = i32(47625)
+				p18 = i32(47580)
 			}
 			v3 = p18
 			goto l1
@@ -81108,7 +81108,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(35482)
+		p27 := i32(35478)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -81192,16 +81192,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(22749))
+		t0 := m._strcasecmp(v0, i32(22745))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(55142))
+		t1 := m._strcmp(v0, i32(55138))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(60701), i32(4))
+			t2 := m._strncmp(v0, i32(60697), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -81209,7 +81209,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(54472))
+			t3 := m._strspn(v0, i32(54427))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -81233,7 +81233,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(54688), i32(3))
+			t5 := m._strncmp(v0, i32(54643), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -81250,7 +81250,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(54472))
+			t7 := m._strspn(v2, i32(54427))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -81274,7 +81274,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(54688), i32(3))
+			t9 := m._strncmp(v2, i32(54643), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -81291,7 +81291,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(54472))
+			t11 := m._strspn(v2, i32(54427))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -81315,7 +81315,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(54688), i32(3))
+			t13 := m._strncmp(v2, i32(54643), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -81332,7 +81332,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(54472))
+			t15 := m._strspn(v2, i32(54427))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -81353,7 +81353,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(54688), i32(3))
+			t17 := m._strncmp(v2, i32(54643), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -81417,7 +81417,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(35482)
+		p5 := i32(35478)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -81437,7 +81437,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(69504))
+			t2 := m._strcspn(v4, i32(69500))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -81449,11 +81449,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(30360), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(30356), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(69504))
+		t5 := m._strcspn(v5, i32(69500))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -81478,7 +81478,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(69504))
+		t1 := m._strcspn(v0, i32(69500))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -81489,11 +81489,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(30360), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(30356), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(69504))
+			t4 := m._strcspn(v0, i32(69500))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -81519,7 +81519,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(69504))
+			t9 := m._strcspn(v0, i32(69500))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -81556,7 +81556,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(69504))
+				t4 := m._strcspn(v0, i32(69500))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -81568,11 +81568,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(30360), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(30356), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(69504))
+			t7 := m._strcspn(v0, i32(69500))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -81614,7 +81614,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(75560))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(75544))))
 		v3 = t2
 	}
 l1:
@@ -81622,7 +81622,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(69504))
+		t3 := m._strcspn(v4, i32(69500))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -81630,11 +81630,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(30360), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(30356), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(69504))
+		t6 := m._strcspn(v5, i32(69500))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -81650,7 +81650,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(31082), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(31078), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -81660,19 +81660,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(68919))
+	t1 := m._strcspn(v1, i32(68915))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(47028))
+	t3 := m._strstr(v1, i32(46983))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(57031)
+		v5 = i32(57027)
 		if v4 == 0 {
 			goto l1
 		}
@@ -81680,35 +81680,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(68907))
+		t4 := m._strcspn(v1, i32(68903))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(68908))
+			t6 := m._strcspn(v5, i32(68904))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(53618)
-			t8 := m._strcspn(v1, i32(60801))
+			v5 = i32(53573)
+			t8 := m._strcspn(v1, i32(60797))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(68918))
+		t9 := m._strcspn(v3, i32(68914))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(68913))
+		t10 := m._strcspn(v1, i32(68909))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(53618)
-		t11 := m._strcspn(v1, i32(68908))
+		v5 = i32(53573)
+		t11 := m._strcspn(v1, i32(68904))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -81731,12 +81731,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						if v3 != i32(63) {
 							goto l3
 						}
-						v5 = i32(27687)
+						v5 = i32(27683)
 						goto l1
 					l3:
 						t14 := int32(load32(mem, uint64(uint32(v2))+52))
 						v1 = t14
-						t15 := m._strcspn(v1, i32(68918))
+						t15 := m._strcspn(v1, i32(68914))
 						mem = m.memory
 						t16 := v2
 						t17 := v1
@@ -81766,23 +81766,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							v1 = t21
 							t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t22 != i32(1) {
-								p47 := i32(48895)
+								p47 := i32(48850)
 								if v1 == i32(1) {
-									p47 = i32(48602)
+									p47 = i32(48557)
 								}
 								v5 = p47
 								goto l7
 							}
-							p23 := i32(52506)
+							p23 := i32(52461)
 							if v1 == i32(1) {
-								p23 = i32(51862)
+								p23 = i32(51817)
 							}
 							v5 = p23
 							goto l7
 						}
 					l5:
 						{
-							t24 := m._strcspn(v1, i32(68799))
+							t24 := m._strcspn(v1, i32(68795))
 							mem = m.memory
 							if uint32(t24) >= uint32(v5) {
 								goto l8
@@ -81792,16 +81792,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							{
 								t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 								if t26 != i32(1) {
-									p28 := i32(48810)
+									p28 := i32(48765)
 									if v1 == i32(1) {
-										p28 = i32(48516)
+										p28 = i32(48471)
 									}
 									v5 = p28
 									goto l7
 								}
-								p27 := i32(52330)
+								p27 := i32(52285)
 								if v1 == i32(1) {
-									p27 = i32(51684)
+									p27 = i32(51639)
 								}
 								v5 = p27
 								goto l7
@@ -81817,13 +81817,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							goto l7
 						}
 						{
-							t31 := m._strspn(v4, i32(54472))
+							t31 := m._strspn(v4, i32(54427))
 							mem = m.memory
 							t32 := int32(mem[uint32(v0+t31+i32(4))])
 							if t32 != 0 {
 								goto l10
 							}
-							v5 = i32(34268)
+							v5 = i32(34264)
 							goto l7
 						}
 					l10:
@@ -81834,7 +81834,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t34 == 0 {
 								goto l11
 							}
-							v5 = i32(27450)
+							v5 = i32(27446)
 							goto l7
 						}
 					l11:
@@ -81844,12 +81844,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t36 := v0 + v7 + i32(1680)
 							v1 = i32(4096) - v7
-							t37 := m._snprintf(t36, v1, i32(69222), v2+i32(32))
+							t37 := m._snprintf(t36, v1, i32(69218), v2+i32(32))
 							mem = m.memory
 							if uint32(t37) < uint32(v1) {
 								goto l12
 							}
-							v5 = i32(53757)
+							v5 = i32(53712)
 							goto l7
 						}
 					l12:
@@ -81884,9 +81884,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l14
 					}
 					t45 := int32(load32(mem, uint32(v0)))
-					p46 := i32(52843)
+					p46 := i32(52798)
 					if t45 == i32(1) {
-						p46 = i32(52203)
+						p46 = i32(52158)
 					}
 					v5 = p46
 					goto l1
@@ -81904,7 +81904,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t50 + p51
 				store32(mem, uint64(uint32(t49))+52, uint32(v1))
-				t52 := m._strcspn(v1, i32(68919))
+				t52 := m._strcspn(v1, i32(68915))
 				mem = m.memory
 				t53 := v2
 				v5 = t52
@@ -81916,9 +81916,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l16
 					}
 					t54 := int32(load32(mem, uint32(v0)))
-					p55 := i32(0xccc0)
+					p55 := i32(52371)
 					if t54 == i32(1) {
-						p55 = i32(51771)
+						p55 = i32(51726)
 					}
 					v5 = p55
 					goto l7
@@ -81926,7 +81926,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l16:
 				t56 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t56))
-				v5 = i32(39709)
+				v5 = i32(39705)
 				t57 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t58 := m._rlk_url_decode(t57, v1, i32(128))
@@ -81934,10 +81934,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t58 == 0 {
 					goto l7
 				}
-				v5 = i32(68742)
+				v5 = i32(68738)
 				t59 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t59
-				t60 := m._strcspn(v3, i32(54274))
+				t60 := m._strcspn(v3, i32(54229))
 				mem = m.memory
 				t61 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t61
@@ -81949,13 +81949,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t62 != 0 {
 					goto l7
 				}
-				v5 = i32(59119)
-				t63 := m._strcspn(v3, i32(12091))
+				v5 = i32(59115)
+				t63 := m._strcspn(v3, i32(12087))
 				mem = m.memory
 				if uint32(t63) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(34876)
+				v5 = i32(34872)
 				t64 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t64 == 0 {
@@ -81965,7 +81965,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p66 := i32(0)
 				if t65 != 0 {
-					p66 = i32(34876)
+					p66 = i32(34872)
 				}
 				v5 = p66
 			}
@@ -81988,7 +81988,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t71 + p72
 		store32(mem, uint64(uint32(t70))+52, uint32(v1))
-		t73 := m._strcspn(v1, i32(68920))
+		t73 := m._strcspn(v1, i32(68916))
 		mem = m.memory
 		t74 := v2
 		v5 = t73
@@ -82024,15 +82024,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l18
 				}
 				t81 := int32(load32(mem, uint32(v0)))
-				p82 := i32(55053)
+				p82 := i32(55049)
 				if t81 == i32(1) {
-					p82 = i32(54984)
+					p82 = i32(54980)
 				}
 				v5 = p82
 				goto l1
 			}
 		l18:
-			v5 = i32(26408)
+			v5 = i32(26404)
 			if v3 == 0 {
 				goto l1
 			}
@@ -82076,7 +82076,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t132 != 0 {
 								goto l33
 							}
-							v5 = i32(35793)
+							v5 = i32(35789)
 							goto l1
 						}
 					l33:
@@ -82096,16 +82096,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t128 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t128 != i32(1) {
-							p130 := i32(48999)
+							p130 := i32(48954)
 							if v1 == i32(1) {
-								p130 = i32(48707)
+								p130 = i32(48662)
 							}
 							v5 = p130
 							goto l1
 						}
-						p129 := i32(52740)
+						p129 := i32(52695)
 						if v1 == i32(1) {
-							p129 = i32(52099)
+							p129 = i32(52054)
 						}
 						v5 = p129
 						goto l1
@@ -82119,7 +82119,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t90 != i32(1) {
 						goto l21
 					}
-					t91 := m._strncmp(v1, i32(54197), i32(18))
+					t91 := m._strncmp(v1, i32(54152), i32(18))
 					mem = m.memory
 					t92 := v1
 					v5 = t91
@@ -82130,14 +82130,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t92 + p93
 					{
 						if v5 != 0 {
-							t101 := m._strncmp(v1, i32(54065), i32(18))
+							t101 := m._strncmp(v1, i32(54020), i32(18))
 							mem = m.memory
 							v5 = t101
 							if v5 != 0 {
 								t111 := int32(load32(mem, uint32(v0)))
-								p112 := i32(53280)
+								p112 := i32(53235)
 								if t111 == i32(1) {
-									p112 = i32(53120)
+									p112 = i32(53075)
 								}
 								v5 = p112
 								goto l1
@@ -82148,13 +82148,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p102 = i32(0)
 							}
 							v1 = t103 + p102
-							v5 = i32(43136)
+							v5 = i32(43132)
 							t104 := int32(mem[uint32(v3)])
 							if t104 != 0 {
 								goto l23
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t105 := m._strcspn(v1, i32(68923))
+							t105 := m._strcspn(v1, i32(68919))
 							mem = m.memory
 							t106 := v2
 							v5 = t105
@@ -82162,14 +82162,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t107 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t107))
 							v1 = v1 + v5
-							v5 = i32(61462)
+							v5 = i32(61458)
 							t108 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t108 == 0 {
 								goto l23
 							}
 							t109 := int32(mem[uint32(v3)])
-							p110 := i32(12207)
+							p110 := i32(12203)
 							if t109 != 0 {
 								p110 = i32(0)
 							}
@@ -82179,13 +82179,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(43136)
+						v5 = i32(43132)
 						t94 := int32(mem[uint32(v7)])
 						if t94 != 0 {
 							goto l23
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t95 := m._strcspn(v1, i32(68923))
+						t95 := m._strcspn(v1, i32(68919))
 						mem = m.memory
 						t96 := v2
 						v5 = t95
@@ -82193,14 +82193,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t97 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t97))
 						v1 = v1 + v5
-						v5 = i32(61462)
+						v5 = i32(61458)
 						t98 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t98 == 0 {
 							goto l23
 						}
 						t99 := int32(mem[uint32(v7)])
-						p100 := i32(12207)
+						p100 := i32(12203)
 						if t99 != 0 {
 							p100 = i32(0)
 						}
@@ -82213,16 +82213,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l21:
 				{
-					t113 := m._strncmp(v1, i32(53996), i32(7))
+					t113 := m._strncmp(v1, i32(53951), i32(7))
 					mem = m.memory
 					v5 = t113
 					if v5 == 0 {
 						goto l26
 					}
 					t114 := int32(load32(mem, uint32(v0)))
-					p115 := i32(47387)
+					p115 := i32(47342)
 					if t114 == i32(1) {
-						p115 = i32(47299)
+						p115 = i32(47254)
 					}
 					v5 = p115
 					goto l1
@@ -82233,7 +82233,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t116 == 0 {
 						goto l27
 					}
-					v5 = i32(43107)
+					v5 = i32(43103)
 					goto l1
 				}
 			l27:
@@ -82273,7 +82273,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l29:
-				t125 := m._strcspn(v1, i32(68923))
+				t125 := m._strcspn(v1, i32(68919))
 				mem = m.memory
 				v5 = t125
 				if v5 != 0 {
@@ -82289,7 +82289,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l30:
-		v5 = i32(54914)
+		v5 = i32(54869)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -82510,7 +82510,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(68674)
+					v7 = i32(68670)
 					goto l2
 				}
 			}
@@ -82531,12 +82531,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(38420)
+		v7 = i32(38416)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+280))
 		store64(mem, uint64(uint32(v2))+8, uint64(t10))
-		v7 = i32(39756)
+		v7 = i32(39752)
 		t11 := v2 + i32(8)
 		v6 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v6, i32(256))
@@ -82544,13 +82544,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(47794)
-		t13 := m._strpbrk(v6, i32(54271))
+		v7 = i32(47749)
+		t13 := m._strpbrk(v6, i32(54226))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(60676))
+		t14 := m._strspn(v6, i32(60672))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -82569,7 +82569,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(54536)
+		v7 = i32(54491)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -82587,7 +82587,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v7 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(34830)
+					v7 = i32(34826)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v9)])
@@ -82600,7 +82600,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(34830)
+		v7 = i32(34826)
 		t21 := m._strchr(v6, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -82620,7 +82620,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(68696)
+		v7 = i32(68692)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -82633,7 +82633,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(60965)
+		v7 = i32(60961)
 		if v6 == 0 {
 			goto l2
 		}
@@ -82656,7 +82656,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(60965)
+		p30 := i32(60961)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -82674,7 +82674,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(68919))
+	t2 := m._strcspn(v3, i32(68915))
 	mem = m.memory
 	v4 = t2
 	{
@@ -82701,7 +82701,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+75576))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+75560))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -82712,7 +82712,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(61560)
+		v4 = i32(61556)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -82723,7 +82723,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(61611)
+			v4 = i32(61607)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -82736,7 +82736,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(60907)
+				v4 = i32(60903)
 				if v6 != 0 {
 					goto l4
 				}
@@ -82751,7 +82751,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(68717)
+		p14 := i32(68713)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -82776,9 +82776,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(22414)
+	p2 := i32(22410)
 	if v4 != 0 {
-		p2 = i32(22420)
+		p2 = i32(22416)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -82866,7 +82866,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(75584))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(75568))))
 			v10 = t4
 		}
 	l3:
@@ -82876,9 +82876,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(10360)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+69418))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+69414))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+69426))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+69422))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -82894,18 +82894,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(69713)
+			p10 := i32(69709)
 			if v11 != 0 {
-				p10 = i32(69353)
+				p10 = i32(69349)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(69713)
+			p12 := i32(69709)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(30858), v6)
+			_ = m._rlk_error(v10, i32(0), i32(30854), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -83103,7 +83103,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10216)
-				t2 := m._strncmp(v4, i32(60754), i32(8))
+				t2 := m._strncmp(v4, i32(60750), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -83112,7 +83112,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(60772), i32(9))
+			t3 := m._strncmp(v4, i32(60768), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -83221,7 +83221,7 @@ l0:
 	l5:
 		store32(mem, uint64(uint32(v1))+32, uint32(v7))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		m._rlk_warn(v8, i32(1), v9, v7, i32(36225), v1+i32(32))
+		m._rlk_warn(v8, i32(1), v9, v7, i32(36221), v1+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -83247,7 +83247,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(31813), v1+i32(16))
+			m._rlk_trace(v4, i32(31809), v1+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -83320,12 +83320,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(44953)
+		p45 := i32(44949)
 		if v8 == i32(27) {
-			p45 = i32(35007)
+			p45 = i32(35003)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(41989), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(41985), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -83361,16 +83361,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(38473)
-		v7 = i32(61270)
+		v6 = i32(38469)
+		v7 = i32(61266)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(69273)
-		v7 = i32(69713)
+		v6 = i32(69269)
+		v7 = i32(69709)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -83429,7 +83429,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(30700), v4)
+	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(30696), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -83546,7 +83546,7 @@ l10:
 	v6 = v6 | i64(1)
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(37408), v3)
+	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(37404), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -83616,7 +83616,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10336))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(69713), i32(31706), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(69709), i32(31702), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_witness_resolved(v0 int32) {
@@ -83652,7 +83652,7 @@ func (m *Module) _rlk_witness_resolved(v0 int32) {
 					goto l1
 				}
 				store32(mem, uint32(v1), uint32(v2+i32(1028)))
-				m._rlk_node_error_set(v1+i32(8), i32(7), i32(31596), v1)
+				m._rlk_node_error_set(v1+i32(8), i32(7), i32(31592), v1)
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+1544))
 				t7 := int32(load32(mem, uint64(uint32(t6))+1836))
@@ -83754,7 +83754,7 @@ l1:
 	store64(mem, uint32(v1+i32(8)+i32(40)), uint64(t20))
 	t21 := int64(load64(mem, uint64(uint32(v1))+56))
 	store64(mem, uint64(uint32(v1))+8, uint64(t21))
-	t22 := m._rlk_dial(v1+i32(8), i32(75608), v0+i32(2628), v1+i32(104))
+	t22 := m._rlk_dial(v1+i32(8), i32(75592), v0+i32(2628), v1+i32(104))
 	mem = m.memory
 	t23 := v0
 	v2 = t22
@@ -83858,7 +83858,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				p7 = i32(1)
 			}
 			v3 = p7
-			v5 = v3*i32(12) + i32(75632)
+			v5 = v3*i32(12) + i32(75616)
 		l2:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(7616)))
@@ -83962,7 +83962,7 @@ func (m *Module) fn848(v0, v1, v2, v3 int32) {
 		p3 = i32(165)
 	}
 	v3 = p3
-	v7 = v1*i32(12) + i32(75632)
+	v7 = v1*i32(12) + i32(75616)
 	t4 := int32(mem[uint32(v5+i32(64))])
 	v2 = t4
 	{
@@ -84001,8 +84001,8 @@ func (m *Module) fn848(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		store32(mem, uint32(v4), uint32(i32(38434)))
-		m._rlk_node_error_set(v4+i32(8), i32(1), i32(31865), v4)
+		store32(mem, uint32(v4), uint32(i32(38430)))
+		m._rlk_node_error_set(v4+i32(8), i32(1), i32(31861), v4)
 		mem = m.memory
 		t13 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t14 := int32(load32(mem, uint64(uint32(t13))+1836))
@@ -84034,7 +84034,7 @@ func (m *Module) _open_connection(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(1552), i32(64), i32(30360), v1)
+		_ = m._snprintf(v0+i32(1552), i32(64), i32(30356), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+2584, uint32(i32(0)))
 		store64(mem, uint64(uint32(v0))+2576, uint64(i64(1)))
@@ -84072,7 +84072,7 @@ l0:
 				goto l1
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v3))
-			m._rlk_node_error_set(v1+i32(24), i32(7), i32(31596), v1+i32(16))
+			m._rlk_node_error_set(v1+i32(24), i32(7), i32(31592), v1+i32(16))
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v0))+1544))
 			t10 := int32(load32(mem, uint64(uint32(t9))+1836))
@@ -84128,7 +84128,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 			if t1 == 0 {
 				goto l1
 			}
-			m._rlk_node_error_set(v1+i32(312), i32(7), i32(25635), i32(0))
+			m._rlk_node_error_set(v1+i32(312), i32(7), i32(25631), i32(0))
 			mem = m.memory
 			goto l0
 		}
@@ -84558,9 +84558,9 @@ func (m *Module) fn854(v0 int32) {
 				t28 := int32(mem[uint32(v0)])
 				v4 = t28
 				store32(mem, uint64(uint32(v1))+12, uint32(v3))
-				store32(mem, uint64(uint32(v1))+4, uint32(i32(37935)))
+				store32(mem, uint64(uint32(v1))+4, uint32(i32(37931)))
 				t30 := v1
-				p29 := i32(23997)
+				p29 := i32(23993)
 				if v4 != 0 {
 					p29 = v0
 				}
@@ -84589,7 +84589,7 @@ func (m *Module) fn854(v0 int32) {
 				p35 = i32(1)
 			}
 			v0 = p35
-			v3 = v0*i32(12) + i32(75632)
+			v3 = v0*i32(12) + i32(75616)
 		l12:
 			{
 				store32(mem, uint64(uint32(v1))+220, uint32(v4+i32(7616)))
@@ -84637,7 +84637,7 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(75632)
+	v4 = v2 - i32(75616)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -84711,9 +84711,9 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 						if t17 == i32(1) {
 							goto l4
 						}
-						v6 = i32(33894)
-						v0 = i32(33894)
-						t18 := m._rlk_reply_says(v4, i32(45752))
+						v6 = i32(33890)
+						v0 = i32(33890)
+						t18 := m._rlk_reply_says(v4, i32(45748))
 						mem = m.memory
 						if t18 == 0 {
 							goto l5
@@ -84721,22 +84721,22 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v0 = i32(41643)
-					t19 := m._rlk_reply_says(v4, i32(34643))
+					v0 = i32(41639)
+					t19 := m._rlk_reply_says(v4, i32(34639))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v6 = i32(37338)
-					v0 = i32(34955)
-					t20 := m._rlk_reply_says(v4, i32(44144))
+					v6 = i32(37334)
+					v0 = i32(0x8887)
+					t20 := m._rlk_reply_says(v4, i32(44140))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v4, i32(44176))
+				t21 := m._rlk_reply_says(v4, i32(44172))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -84816,18 +84816,18 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 				goto l10
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v0))
-			m._rlk_node_error_set(v3+i32(312), i32(59), i32(31865), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(312), i32(59), i32(31861), v3+i32(32))
 			mem = m.memory
 			goto l11
 		l10:
 			{
 				t38 := int32(load32(mem, uint64(uint32(v1))+28))
-				t39 := m._strcmp(t38, i32(22941))
+				t39 := m._strcmp(t38, i32(22937))
 				mem = m.memory
 				if t39 != 0 {
 					goto l12
 				}
-				m._rlk_node_error_set(v3+i32(312), i32(10), i32(38326), i32(0))
+				m._rlk_node_error_set(v3+i32(312), i32(10), i32(38322), i32(0))
 				mem = m.memory
 				goto l11
 			}
@@ -84836,9 +84836,9 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 				if v4 != i32(1) {
 					goto l13
 				}
-				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(75632))))
+				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(75616))))
 				store64(mem, uint32(v3), uint64(t40))
-				m._rlk_node_error_set(v3+i32(312), i32(25), i32(30427), v3)
+				m._rlk_node_error_set(v3+i32(312), i32(25), i32(30423), v3)
 				mem = m.memory
 				goto l11
 			}
@@ -84852,7 +84852,7 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 					goto l14
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(64)|i32(4)))
-				m._rlk_node_error_set(v3+i32(312), i32(60), i32(31780), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(312), i32(60), i32(31776), v3+i32(16))
 				mem = m.memory
 				goto l11
 			}
@@ -84940,8 +84940,8 @@ func (m *Module) fn856(v0, v1, v2 int32) {
 			goto l0
 		}
 	l21:
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(21485)))
-		m._rlk_node_error_set(v3+i32(312), i32(10), i32(31865), v3+i32(48))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(21481)))
+		m._rlk_node_error_set(v3+i32(312), i32(10), i32(31861), v3+i32(48))
 		mem = m.memory
 		t56 := int32(load32(mem, uint64(uint32(v2))+1544))
 		t57 := int32(load32(mem, uint64(uint32(t56))+1836))
@@ -85052,8 +85052,8 @@ func (m *Module) fn857(v0, v1 int32) {
 			goto l7
 		}
 	l1:
-		store32(mem, uint32(v2), uint32(i32(38170)))
-		m._rlk_node_error_set(v2+i32(8), i32(1), i32(31865), v2)
+		store32(mem, uint32(v2), uint32(i32(38166)))
+		m._rlk_node_error_set(v2+i32(8), i32(1), i32(31861), v2)
 		mem = m.memory
 		t18 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t19 := int32(load32(mem, uint64(uint32(t18))+1836))
@@ -85197,7 +85197,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(38703)
+	v3 = i32(38699)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -85352,7 +85352,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(12103))
+					t16 := m._strspn(v18, i32(12099))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -85365,13 +85365,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(75712)
+						return i32(75696)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(75984))))
+						t17 := int32(load32(mem, uint32(v3+i32(75968))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -85401,7 +85401,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(75992))))
+							t22 := int64(load64(mem, uint32(v3+i32(75976))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -85411,7 +85411,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(75712)
+							return i32(75696)
 						}
 					}
 				l16:
@@ -85419,7 +85419,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(75712)
+					return i32(75696)
 				}
 			l19:
 				v12 = v18 + v14
@@ -85428,7 +85428,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(75712)
+				v3 = i32(75696)
 				if v7 != v0 {
 					goto l0
 				}
@@ -85465,7 +85465,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(75776)
+		v3 = i32(75760)
 		if v8 == 0 {
 			goto l0
 		}
@@ -85617,7 +85617,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(22202), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(22198), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -85689,11 +85689,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(59036))
+			t6 := m._strstr(v2, i32(59032))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(47482))
+			t7 := m._strstr(v2, i32(47437))
 			if t7 != 0 {
 				goto l3
 			}
@@ -85727,13 +85727,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(69713)
+	p3 := i32(69709)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(60750)
+		p3 = i32(60746)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(75984)
+		p5 = i32(75968)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -85764,7 +85764,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(84712))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(84696))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -85839,11 +85839,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(76028))))
+			t6 := int32(load32(mem, uint32(v3+i32(76012))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(76024))])
+			t7 := int32(mem[uint32(v3+i32(76008))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(76020))))
+			t8 := int32(load32(mem, uint32(v3+i32(76004))))
 			v6 = t8
 			goto l9
 		}
@@ -86045,7 +86045,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(76106))])
+				t45 := int32(mem[uint32(v7+i32(76090))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -86117,7 +86117,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(76106))])
+			t52 := int32(mem[uint32(v5+i32(76090))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -86226,7 +86226,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(47487))
+			t0 := m._strspn(v0, i32(47442))
 			if t0 != 0 {
 				goto l0
 			}
@@ -86234,13 +86234,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(47243))
+		t1 := m._strspn(v0, i32(47198))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(59760), i32(3))
+		t2 := m._strncmp(v2, i32(59756), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -86248,7 +86248,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(59030), i32(5))
+		t3 := m._strncmp(v2, i32(59026), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -86261,7 +86261,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(37315), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(37311), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -86280,7 +86280,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(34635), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(34631), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -86305,9 +86305,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(53951))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(53906))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(47028))
+				t2 := m._strstr(v0, i32(46983))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -86330,7 +86330,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(76110), i32(9))
+			t1 := m._strncasecmp(v0, i32(76094), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -86361,15 +86361,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(37315), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(37311), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(52675)
+					p4 := i32(52630)
 					if t3 != 0 {
-						p4 = i32(52033)
+						p4 = i32(51988)
 					}
 					return p4
 				}
@@ -86382,9 +86382,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(48461)
+			p6 := i32(48416)
 			if t5 != 0 {
-				p6 = i32(48205)
+				p6 = i32(48160)
 			}
 			return p6
 		}
@@ -86394,13 +86394,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(59760))
+		t0 := m._strstr(v0, i32(59756))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(54399))
+			t1 := m._strcspn(v0, i32(54354))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -86408,7 +86408,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(27193), i32(6))
+				t2 := m._strncasecmp(v3, i32(27189), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -86431,7 +86431,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(54399))
+			t3 := m._strcspn(v0, i32(54354))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -86439,7 +86439,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(26378), i32(7))
+				t4 := m._strncasecmp(v3, i32(26374), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -86462,7 +86462,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(54399))
+			t5 := m._strcspn(v0, i32(54354))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -86470,7 +86470,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(54313), i32(10))
+				t6 := m._strncasecmp(v3, i32(54268), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -86493,7 +86493,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(54399))
+			t7 := m._strcspn(v0, i32(54354))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -86501,7 +86501,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(37297), i32(3))
+				t8 := m._strncasecmp(v3, i32(37293), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -86523,7 +86523,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(54399))
+		t9 := m._strcspn(v0, i32(54354))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -86531,7 +86531,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(28559), i32(3))
+			t10 := m._strncasecmp(v3, i32(28555), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -86550,7 +86550,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(54277))
+		t11 := m._strpbrk(v0, i32(54232))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -86559,15 +86559,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(38739), i32(8))
+			t12 := m._strncasecmp(v3, i32(38735), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(38730), i32(8))
+			t13 := m._strncasecmp(v3, i32(38726), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(54277))
+			t14 := m._strpbrk(v3, i32(54232))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -86583,7 +86583,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(54277))
+		t0 := m._strpbrk(v0, i32(54232))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -86592,51 +86592,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(54029), i32(7))
+			t1 := m._strncasecmp(v3, i32(53984), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(54084), i32(12))
+			t2 := m._strncasecmp(v3, i32(54039), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(54145), i32(11))
+			t3 := m._strncasecmp(v3, i32(54100), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(53984), i32(11))
+			t4 := m._strncasecmp(v3, i32(53939), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(54243), i32(17))
+			t5 := m._strncasecmp(v3, i32(54198), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(54170), i32(20))
+			t6 := m._strncasecmp(v3, i32(54125), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(54157), i32(12))
+			t7 := m._strncasecmp(v3, i32(54112), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(54097), i32(13))
+			t8 := m._strncasecmp(v3, i32(54052), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(54049), i32(15))
+			t9 := m._strncasecmp(v3, i32(54004), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(54065), i32(18))
+			t10 := m._strncasecmp(v3, i32(54020), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(54197), i32(18))
+			t11 := m._strncasecmp(v3, i32(54152), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(54277))
+			t12 := m._strpbrk(v3, i32(54232))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -86645,27 +86645,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(54043), i32(5))
+			t13 := m._strncasecmp(v3, i32(53998), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(54191), i32(5))
+			t14 := m._strncasecmp(v3, i32(54146), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(54020), i32(8))
+			t15 := m._strncasecmp(v3, i32(53975), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(54014), i32(14))
+			t16 := m._strncasecmp(v3, i32(53969), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(53996), i32(7))
+			t17 := m._strncasecmp(v3, i32(53951), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(54277))
+			t18 := m._strpbrk(v3, i32(54232))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -86674,9 +86674,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(48407)
+		p20 := i32(48362)
 		if t19 != 0 {
-			p20 = i32(48150)
+			p20 = i32(48105)
 		}
 		v1 = p20
 	}
@@ -86684,17 +86684,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(52611)
+	p22 := i32(52566)
 	if t21 != 0 {
-		p22 = i32(51968)
+		p22 = i32(51923)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(48261)
+	p1 := i32(48216)
 	if t0 != 0 {
-		p1 = i32(48001)
+		p1 = i32(47956)
 	}
 	return p1
 }
@@ -86793,7 +86793,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(76128))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(76112))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -87215,7 +87215,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(54421))])
+							t59 := int32(mem[uint32(t58+v4+i32(54376))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -87263,7 +87263,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(54421))])
+					t68 := int32(mem[uint32(v6+i32(54376))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -87332,7 +87332,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(62)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(76144))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(76128))))
 		v1 = t0
 	}
 l0:
@@ -87352,15 +87352,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(60828), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(60824), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(47487))
+		t3 := m._strspn(v2, i32(47442))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(59760), i32(3))
+		t5 := m._strncmp(v2+v4, i32(59756), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -87374,14 +87374,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(47112))
+		t9 := m._strspn(v4, i32(47067))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(54458))
+			t11 := m._strspn(v4+i32(1), i32(54413))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -87399,7 +87399,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(54472))
+			t16 := m._strspn(v8, i32(54427))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -87435,7 +87435,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(60790))
+						t20 := m._strcspn(v2, i32(60786))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -87451,7 +87451,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(57108))
+					t22 := m._strstr(v8, i32(57104))
 					if t22 != 0 {
 						goto l7
 					}
@@ -87480,7 +87480,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(54399))
+					t25 := m._strcmp(v8, i32(54354))
 					if t25 == 0 {
 						goto l11
 					}
@@ -87489,36 +87489,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(69713)
+						p27 := i32(69709)
 						if v6 != 0 {
-							p27 = i32(53884)
+							p27 = i32(53839)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(54472))
+						t28 := m._strspn(v8+i32(1), i32(54427))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(60835)
+						v8 = i32(60831)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(69713)
+				p26 := i32(69709)
 				if v6 != 0 {
-					p26 = i32(53884)
+					p26 = i32(53839)
 				}
 				v6 = p26
-				v8 = i32(60835)
+				v8 = i32(60831)
 				goto l13
 			}
 		l11:
-			p30 := i32(69713)
+			p30 := i32(69709)
 			if v6 != 0 {
-				p30 = i32(53884)
+				p30 = i32(53839)
 			}
 			v6 = p30
 		}
@@ -87532,7 +87532,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(30816), v3)
+		_ = m._snprintf(v0, v1, i32(30812), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -87545,7 +87545,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(12099))
+	t0 := m._strcmp(v0, i32(12095))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -87594,7 +87594,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(22528)
+			v7 = i32(22524)
 			goto l1
 		}
 	l0:
@@ -87623,19 +87623,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(69711))
+			t8 := m._strspn(v3, i32(69707))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(69711))
+				t10 := m._strspn(v3, i32(69707))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(47024), i32(3))
+				t11 := m._strncmp(v11, i32(46979), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(47048))
+				t12 := m._strspn(v11+i32(3), i32(47003))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -87646,19 +87646,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(49339))
+							t14 := m._behind_name(v3, i32(49294))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(30070))
+							t15 := m._behind_name(v3, i32(30066))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(41318)
+						v3 = i32(41314)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -87671,10 +87671,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(60785))
+					t17 := m._strspn(v3, i32(60781))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(69229), i32(7))
+						t18 := m._strncmp(v11, i32(69225), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -87683,7 +87683,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(47048))
+							t23 := m._strspn(v11, i32(47003))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -87697,10 +87697,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(47048))
+						t22 := m._strspn(v11, i32(47003))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(54398), i32(2))
+							t25 := m._strncmp(v11+v12, i32(54353), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -87716,7 +87716,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(59432)
+						v3 = i32(59428)
 						goto l7
 					}
 				l13:
@@ -87724,7 +87724,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t27 == 0 {
 						goto l3
 					}
-					v3 = i32(30206)
+					v3 = i32(30202)
 				}
 			l7:
 				t28 := m._complain(v4, v3, i32(0))
@@ -87759,7 +87759,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(59760))
+	t0 := m._strstr(v0, i32(59756))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -87799,7 +87799,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(68811))
+			t7 := m._strspn(v3, i32(68807))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -87857,7 +87857,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(69356), v3)
+		t3 := m._snprintf(v5, i32(256), i32(69352), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -87892,13 +87892,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(47048))
+			t3 := m._strspn(v6, i32(47003))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(54398), i32(2))
+			t4 := m._strncmp(v6+v5, i32(54353), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -88023,7 +88023,7 @@ l31:
 				l14:
 					{
 						t37 := int32(load32(mem, uint32(v5)))
-						t38 := m._strcmp(t37, i32(12099))
+						t38 := m._strcmp(t37, i32(12095))
 						mem = m.memory
 						if t38 == 0 {
 							goto l13
@@ -88082,7 +88082,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._complain(v0, i32(59432), i32(0))
+												t51 := m._complain(v0, i32(59428), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -88101,7 +88101,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(59760))
+											t53 := m._strstr(v10, i32(59756))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -88114,19 +88114,19 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._complain(v0, i32(47967), i32(0))
+														t58 := m._complain(v0, i32(47922), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._complain(v0, i32(47921), v2)
+													t57 := m._complain(v0, i32(47876), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												t55 := m._complain(v0, i32(31865), v2+i32(16))
+												t55 := m._complain(v0, i32(31861), v2+i32(16))
 												mem = m.memory
 												v5 = t55
 												goto l21
@@ -88138,7 +88138,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(59760))
+										t60 := m._strstr(v10, i32(59756))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -88150,7 +88150,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(59026))
+											t63 := m._strcspn(v5, i32(59022))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -88165,7 +88165,7 @@ l31:
 										t65 := m._rlk_advice_for_hosts(v10)
 										mem = m.memory
 										store32(mem, uint64(uint32(v2))+32, uint32(t65))
-										t66 := m._complain(v0, i32(31865), v2+i32(32))
+										t66 := m._complain(v0, i32(31861), v2+i32(32))
 										mem = m.memory
 										v5 = t66
 									}
@@ -88189,7 +88189,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(69711))
+										t71 := m._strspn(v6+v4, i32(69707))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -88209,14 +88209,14 @@ l31:
 								goto l17
 							}
 						}
-						t42 := m._complain(v0, i32(22677), i32(0))
+						t42 := m._complain(v0, i32(22673), i32(0))
 						mem = m.memory
 						v5 = t42
 						goto l1
 					}
 				}
 				if v9 == 0 {
-					t74 := m._complain(v0, i32(68100), i32(0))
+					t74 := m._complain(v0, i32(68096), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -88226,13 +88226,13 @@ l31:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(12099))
+					t34 := m._strcmp(t33, i32(12095))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(49353), i32(0))
+						t36 := m._complain(v0, i32(49308), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -88248,7 +88248,7 @@ l31:
 			}
 		l12:
 			{
-				t75 := m._strdup(i32(12099))
+				t75 := m._strdup(i32(12095))
 				mem = m.memory
 				v8 = t75
 				if v8 != 0 {
@@ -88311,19 +88311,19 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(59432)
+		v4 = i32(59428)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint32(v0+v3<<2)))
-			t4 := m._strcmp(t3, i32(12099))
+			t4 := m._strcmp(t3, i32(12095))
 			mem = m.memory
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(68100)
+			v4 = i32(68096)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
@@ -88354,7 +88354,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(36901), v4+i32(64))
+			t1 := m._sscanf(v1, i32(36897), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -88376,7 +88376,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(12099))
+					t6 := m._strcmp(t5, i32(12095))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -88412,7 +88412,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(31865), v4)
+		_ = m._snprintf(v2, v3, i32(31861), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -88425,11 +88425,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(69356), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(69352), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(69713)
+		p16 := i32(69709)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -88464,13 +88464,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(69713)
+		p24 := i32(69709)
 		if v8 != 0 {
-			p24 = i32(69487)
+			p24 = i32(69483)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(31052), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(31048), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -88602,7 +88602,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(53954), v1, i32(6))
+			t1 := m._memchr(i32(53909), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -88636,7 +88636,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(47487))
+	t0 := m._strspn(v0, i32(47442))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -88649,11 +88649,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(59760), i32(3))
+		t2 := m._strncmp(v0, i32(59756), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(59030), i32(5))
+		t3 := m._strncmp(v0, i32(59026), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -88700,12 +88700,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(47474), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(47429), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(12080))
+				t7 := m._strspn(v6, i32(12076))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -88738,7 +88738,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(47487))
+				t14 := m._strspn(v2, i32(47442))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -88750,12 +88750,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(59760), i32(3))
+				t16 := m._strncmp(v2, i32(59756), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(59030), i32(5))
+				t17 := m._strncmp(v2, i32(59026), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -88797,7 +88797,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(53954), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(53909), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -88816,7 +88816,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(53954), v7, i32(6))
+					t25 := m._memchr(i32(53909), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -88846,7 +88846,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(53954), v6, i32(6))
+				t29 := m._memchr(i32(53909), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -89105,11 +89105,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(54472))
+			t82 := m._strspn(v2, i32(54427))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(59764))
+				t83 := m._strspn(v2, i32(59760))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -89181,7 +89181,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(53954), v4, i32(6))
+				t4 := m._memchr(i32(53909), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -89252,7 +89252,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(54483))
+		t3 := m._strspn(v1, i32(54438))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -89299,11 +89299,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(76412))))
+	t2 := int32(load32(mem, uint32(v6+i32(76396))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(76408))))
+			t3 := int32(load32(mem, uint32(v6+i32(76392))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -89317,96 +89317,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(35863), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(35859), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(77984)
+						v1 = i32(77968)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28702), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(28698), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(77988)
+						v1 = i32(77972)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39499), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39495), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(77992)
+						v1 = i32(77976)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38743), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38739), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(77996)
+						v1 = i32(77980)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38684), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(38680), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(78000)
+						v1 = i32(77984)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(36614), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(36610), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(78004)
+						v1 = i32(77988)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(59024), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(59020), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(78008)
+						v1 = i32(77992)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(56988), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(56984), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(35847)
+						v1 = i32(35843)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(78012)
+					v1 = i32(77996)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(35847)
+					p18 := i32(35843)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -89431,9 +89431,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(42501)
+						p23 := i32(42497)
 						if v2 != 0 {
-							p23 = i32(35458)
+							p23 = i32(35454)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -89445,12 +89445,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(42501)
+							p25 = i32(42497)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(35458)
+					v1 = i32(35454)
 					goto l7
 				}
 			default:
@@ -89465,17 +89465,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(58767)
+				v1 = i32(58763)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(76436))))
+			t4 := int32(load32(mem, uint32(v1+i32(76420))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(76440)
+				v1 = v1 + i32(76424)
 				v8 = i64(0)
 			l6:
 				{
@@ -89483,7 +89483,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76452))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76436))))
 						v1 = t8
 						goto l7
 					}
@@ -89544,19 +89544,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(69713)
+		p1 := i32(69709)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(28548)
+			p1 = i32(28544)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(28548)
+			p2 = i32(28544)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(76420)
+		v8 = v7 + i32(76404)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(76412))))
+		t3 := int32(load32(mem, uint32(v7+i32(76396))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -89566,11 +89566,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(76432))))
+				t6 := int32(load32(mem, uint32(v9+i32(76416))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(76424))))
+					t8 := int32(load32(mem, uint32(v9+i32(76408))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -89585,7 +89585,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(30455), v4)
+				_ = m._snprintf(v2, v3, i32(30451), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -89593,11 +89593,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(76424))))
+				t12 := int32(load32(mem, uint32(v0+i32(76408))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(76428))))
+				t13 := int32(load32(mem, uint32(v0+i32(76412))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -89606,7 +89606,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(30885), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(30881), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -89634,11 +89634,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(76408))))
+		t0 := int32(load32(mem, uint32(v0+i32(76392))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(76412))))
+		t1 := int32(load32(mem, uint32(v0+i32(76396))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -89650,9 +89650,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(76408))))
+		t0 := int32(load32(mem, uint32(v3+i32(76392))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(76412))))
+			t2 := int32(load32(mem, uint32(v3+i32(76396))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -89673,12 +89673,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(76412))))
+		t1 := int32(load32(mem, uint32(v3+i32(76396))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76416))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76400))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -89691,9 +89691,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(76408))))
+		t0 := int32(load32(mem, uint32(v2+i32(76392))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(76412))))
+			t2 := int32(load32(mem, uint32(v2+i32(76396))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -89701,7 +89701,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(77840))))
+			t5 := int32(load32(mem, uint32(v2+i32(77824))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -89714,13 +89714,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(76412))))
+		t1 := int32(load32(mem, uint32(v2+i32(76396))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76416))))
-	t9 := m._memcmp(v1+v2, v2+i32(77840), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(76400))))
+	t9 := m._memcmp(v1+v2, v2+i32(77824), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -89732,9 +89732,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(76412))))
+	t1 := int32(load32(mem, uint32(v0+i32(76396))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(76416))))
+	t2 := int32(load32(mem, uint32(v0+i32(76400))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -89750,7 +89750,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(69487), i32(2))
+		t4 := m._strncmp(v1, i32(69483), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -89762,7 +89762,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(76400)
+	v2 = i32(76384)
 	v3 = i32(0)
 l1:
 	{
@@ -89778,7 +89778,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(69487), i32(2))
+			t5 := m._strncmp(v4, i32(69483), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -89833,7 +89833,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(47586), v4)
+				t3 := m._sprintf(v0, i32(47541), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -89886,13 +89886,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(78032), v6, i32(17))
+		t2 := m._memchr(i32(78016), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(78032) < i32(0) {
+		if v7-i32(78016) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -89900,23 +89900,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(78032), v7, i32(17))
+		t4 := m._memchr(i32(78016), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(78032)
+		v7 = v7 - i32(78016)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(78032), v6, i32(17))
+		t5 := m._memchr(i32(78016), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(78032)) << 4
+			p7 = (v4 - i32(78016)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -89940,13 +89940,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(26393)
+	v1 = i32(26389)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78164))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78148))))
 		v1 = t0
 	}
 l0:
@@ -89954,13 +89954,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(35944)
+	v1 = i32(35940)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78096))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78080))))
 		v1 = t0
 	}
 l0:
@@ -89968,12 +89968,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(35944)
+	v1 = i32(35940)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78064))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(78048))))
 		v1 = t0
 	}
 l0:
@@ -90001,19 +90001,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(26393)
+	v3 = i32(26389)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(78164))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(78148))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(31865), v2)
+	t2 := m._rlk_error(v0, v1, i32(31861), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -90026,14 +90026,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(81892)
+	return i32(81876)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81888))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81872))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -90042,24 +90042,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(83968)))+137])
+	t1 := int32(mem[uint64(uint32(i32(83952)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(168)
 	}
-	store32(mem, uint64(uint32(i32(83968)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(83968)))+138])
+	store32(mem, uint64(uint32(i32(83952)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(83952)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(169)
 	}
-	store32(mem, uint64(uint32(i32(83968)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(83968)))+136])
+	store32(mem, uint64(uint32(i32(83952)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(83952)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(170)
 	}
-	store32(mem, uint64(uint32(i32(83968)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(83952)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -90068,15 +90068,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(83968)))+139])
-			t9 := m._rlk_client_new(i32(82916), t7, i32(0), i32(0), i32(83968), t8, i32(81888))
+			t8 := int32(mem[uint64(uint32(i32(83952)))+139])
+			t9 := m._rlk_client_new(i32(82900), t7, i32(0), i32(0), i32(83952), t8, i32(81872))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			store32(mem, uint32(t10+i32(61856)), uint32(i32(171)))
 			goto l1
 		}
@@ -90107,20 +90107,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(83968)))+139])
-			t15 := m._rlk_client_new(i32(82916), t13, v2, v3+i32(1), i32(83968), t14, i32(81888))
+			t14 := int32(mem[uint64(uint32(i32(83952)))+139])
+			t15 := m._rlk_client_new(i32(82900), t13, v2, v3+i32(1), i32(83952), t14, i32(81872))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			store32(mem, uint32(t16+i32(61856)), uint32(i32(171)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(81888))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(81872))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -90135,14 +90135,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(83968)))+139])
-			t23 := m._rlk_client_new(i32(82916), t21, v0, v1, i32(83968), t22, i32(81888))
+			t22 := int32(mem[uint64(uint32(i32(83952)))+139])
+			t23 := m._rlk_client_new(i32(82900), t21, v0, v1, i32(83952), t22, i32(81872))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			store32(mem, uint32(t24+i32(61856)), uint32(i32(171)))
 		}
 	l4:
@@ -90193,11 +90193,11 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 	t1 := int32(mem[uint32(t0+i32(61868))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(81892)
+		p2 = i32(81876)
 	}
 	return p2
 }
@@ -90206,7 +90206,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -90223,16 +90223,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 	_ = m._redlock_client_close(t0, i32(172), i32(0))
 }
 func (m *Module) fn926(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 	t1 := m._redlock_client_drain(t0, i32(173), v0)
-	t2 := m._rlk_error_of_status(i32(81888), t1)
+	t2 := m._rlk_error_of_status(i32(81872), t1)
 	return t2
 }
 func (m *Module) fn928(v0, v1, v2, v3 int32) {
@@ -90251,8 +90251,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(174), v2, i32(81888))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(174), v2, i32(81872))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -90283,25 +90283,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(174), v2, i32(81888))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(174), v2, i32(81872))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(81888))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(81872))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(174), v2, i32(81888))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(174), v2, i32(81872))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -90315,7 +90315,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(25994), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(25990), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -90326,7 +90326,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -90340,7 +90340,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -90348,7 +90348,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -90362,7 +90362,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(175), v2)
 			mem = m.memory
 			v0 = t2
@@ -90371,12 +90371,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(81888), i32(-1), i32(22308), v3)
+			t3 := m._rlk_error(i32(81872), i32(-1), i32(22304), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(81888), v0)
+		t4 := m._rlk_error_of_status(i32(81872), v0)
 		v1 = t4
 	}
 l1:
@@ -90408,7 +90408,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(45560))
+		t6 := m._strcmp(v2+i32(16), i32(45556))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -90438,7 +90438,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82916))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -90483,7 +90483,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -90586,7 +90586,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -90612,7 +90612,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+82920))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+82904))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -90647,7 +90647,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -90657,7 +90657,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -90687,7 +90687,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(81888), i32(-2))
+					_ = m._rlk_error_of_status(i32(81872), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -90749,37 +90749,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(83968)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(83952)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(83968)+i32(192))])
+				t12 := int32(mem[uint32(i32(83952)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(83968)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(83952)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(81888), i32(-1), i32(61377), i32(0))
+				t14 := m._rlk_error(i32(81872), i32(-1), i32(61373), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(83968)+i32(184)), uint32(i32(176)))
-			store32(mem, uint32(i32(83968)+i32(180)), uint32(i32(177)))
-			store32(mem, uint32(i32(83968)+i32(200)), uint32(i32(81888)))
-			store32(mem, uint32(i32(83968)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(83968)+i32(232))])
-			t17 := i32(83968) + i32(196)
+			store32(mem, uint32(i32(83952)+i32(184)), uint32(i32(176)))
+			store32(mem, uint32(i32(83952)+i32(180)), uint32(i32(177)))
+			store32(mem, uint32(i32(83952)+i32(200)), uint32(i32(81872)))
+			store32(mem, uint32(i32(83952)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(83952)+i32(232))])
+			t17 := i32(83952) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(178)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(83968)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(83952)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -90797,7 +90797,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(83968)+i32(232))])
+		t21 := int32(mem[uint32(i32(83952)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -90831,7 +90831,7 @@ func (m *Module) fn942(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -90912,7 +90912,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -90960,7 +90960,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -90978,14 +90978,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(81888), v3, i32(31865), v2)
+			t22 := m._rlk_error(i32(81872), v3, i32(31861), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -91079,8 +91079,8 @@ func (m *Module) fn947(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(82920)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82920))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(82904)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+82904))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -91089,7 +91089,7 @@ func (m *Module) fn947(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+82920, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+82904, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -91149,7 +91149,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -91183,7 +91183,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -91201,14 +91201,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(81888), v2, i32(31865), v1)
+		t17 := m._rlk_error(i32(81872), v2, i32(31861), v1)
 		v0 = t17
 	}
 l2:
@@ -91303,7 +91303,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(82924)
+	return i32(82908)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -91373,7 +91373,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(82944)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(82928)), uint32(v1))
 l0:
 	return v3
 }
@@ -91432,7 +91432,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(83968)
+		v4 = v3 + i32(83952)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -91441,7 +91441,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(83972)
+		v4 = v3 + i32(83956)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -91450,7 +91450,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(83976)
+		v4 = v3 + i32(83960)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -91459,7 +91459,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(83980)
+		v4 = v3 + i32(83964)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -91488,7 +91488,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(82944))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(82928))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -91518,7 +91518,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82908))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -91529,14 +91529,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82940))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+82940, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+82924, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -91556,7 +91556,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82940))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -91565,9 +91565,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82936))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82920))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+82932))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -91586,7 +91586,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82932))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -91608,7 +91608,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+82928))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+82912))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -91619,7 +91619,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+82908))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -91630,14 +91630,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82940))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+82940, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+82924, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -91657,7 +91657,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82940))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+82924))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -91666,9 +91666,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+82936))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+82920))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+82932))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -91696,7 +91696,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(84712)
+		t2 := m.___tls_base + i32(84696)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -91752,7 +91752,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(84712)
+		t10 := m.___tls_base + i32(84696)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -91778,13 +91778,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+36518))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+36514))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+36526))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+36522))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+36534))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+36530))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+36539))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+36535))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -91796,7 +91796,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(84712)
+			t8 := m.___tls_base + i32(84696)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -91845,7 +91845,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(84712)
+		t4 := m.___tls_base + i32(84696)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -91902,12 +91902,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(69713)
+	v1 = i32(69709)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(78240))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(78224))))
 		v1 = t0
 	}
 l0:
@@ -91921,29 +91921,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(83968)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(83968), i32(136))
-	m._redlock_lock_options_init_sized(i32(84112), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+84192, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(83952)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(83952), i32(136))
+	m._redlock_lock_options_init_sized(i32(84096), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+84176, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(41385)
+	v1 = i32(41381)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(78244))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(78228))))
 		switch t0 {
 		case 1:
-			return i32(58787)
+			return i32(58783)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(39491)
+			return i32(39487)
 		case 5:
-			return i32(36214)
+			return i32(36210)
 		default:
-			v1 = i32(38480)
+			v1 = i32(38476)
 			fallthrough
 		case 0:
 			return v1
@@ -91959,7 +91959,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(83968), v1, i32(0), i32(182))
+			t0 := m._rlk_option_parse(v0, i32(83952), v1, i32(0), i32(182))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -91969,23 +91969,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(41385)
+		v3 = i32(41381)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(78244))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(78228))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58787)
+				return i32(58783)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(39491)
+				return i32(39487)
 			case 5:
-				return i32(36214)
+				return i32(36210)
 			default:
-				return i32(38480)
+				return i32(38476)
 			}
 		}
 	l2:
@@ -91993,10 +91993,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+84144, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84128, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(34922)
+			v3 = i32(0x8866)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -92004,8 +92004,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(78248))))
-		store32(mem, uint32(t4+i32(83968)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(78232))))
+		store32(mem, uint32(t4+i32(83952)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -92045,23 +92045,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(41385)
+		v6 = i32(41381)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(78244))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(78228))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58787)
+				return i32(58783)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(39491)
+				return i32(39487)
 			case 5:
-				return i32(36214)
+				return i32(36210)
 			default:
-				return i32(38480)
+				return i32(38476)
 			}
 		}
 	l0:
@@ -92070,7 +92070,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(78248))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(78232))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -92094,33 +92094,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(35441)
+		v6 = i32(35437)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(41385)
+		v6 = i32(41381)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(78244))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(78228))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(58787)
+				return i32(58783)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(39491)
+				return i32(39487)
 			case 5:
-				return i32(36214)
+				return i32(36210)
 			default:
-				return i32(38480)
+				return i32(38476)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(78248))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(78252))))
-		memory_copy(mem, uint32(t11+i32(83968)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(78232))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(78236))))
+		memory_copy(mem, uint32(t11+i32(83952)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -92128,25 +92128,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(41385)
+	v2 = i32(41381)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(78244))))
+		t0 := int32(load32(mem, uint32(v3+i32(78228))))
 		switch t0 {
 		case 1:
-			return i32(58787)
+			return i32(58783)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(36214)
+			return i32(36210)
 		default:
-			return i32(38480)
+			return i32(38476)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(78248))))
-			t3 := t2 + i32(83968)
+			t2 := int32(load32(mem, uint32(v3+i32(78232))))
+			t3 := t2 + i32(83952)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -92160,24 +92160,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(41385)
+	v1 = i32(41381)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(78244))))
+		t0 := int32(load32(mem, uint32(v2+i32(78228))))
 		switch t0 {
 		case 1:
-			return i32(58787)
+			return i32(58783)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(76400)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(76384)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(39491)
+			return i32(39487)
 		default:
-			return i32(38480)
+			return i32(38476)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(78248))))
-			mem[uint32(t2+i32(83968))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(78232))))
+			mem[uint32(t2+i32(83952))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -92196,7 +92196,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(28552))
+		t2 := m._rlk_reason_about(v0, i32(28548))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -92223,7 +92223,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(28552))
+		t3 := m._rlk_reason_about(v0, i32(28548))
 		v0 = t3
 	}
 l1:
@@ -92362,7 +92362,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(31865), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(31861), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -92408,7 +92408,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(78884) {
+			if v0 != i32(78868) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -92471,7 +92471,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(78880)))
+	store32(m.memory, uint32(v0), uint32(i32(78864)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -92503,7 +92503,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(66013), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(66009), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -92579,7 +92579,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(154), i32(65), i32(31865), v1)
+		_ = m._snprintf(v0+i32(154), i32(65), i32(31861), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -92622,27 +92622,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+84192))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84196))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(81728), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(81712), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84196))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(84212)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(84196)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+84196))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -92650,7 +92650,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+84212, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+84196, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -92674,12 +92674,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84196))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
-		m._rlk_timer_stop(t5+i32(376), i32(81728))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
+		m._rlk_timer_stop(t5+i32(376), i32(81712))
 	}
 }
 func (m *Module) fn1036(v0 int32, v1 int64) {
@@ -92688,18 +92688,18 @@ func (m *Module) fn1036(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
-	store32(mem, uint64(uint32(i32(0)))+84208, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+82916))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+84192))
+	store32(mem, uint64(uint32(i32(0)))+84192, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+82900))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84196))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+84192))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -92715,7 +92715,7 @@ func (m *Module) fn1036(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+84192))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -92779,7 +92779,7 @@ func (m *Module) fn1036(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+84192))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -92859,74 +92859,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(346944)
+		v2 = t2 - i32(346928)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+84672))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+84700, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+84692, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+84684, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+84676, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+84688, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+84708, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+84660, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84672, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84692, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84644, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+84668, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+84664, uint32(i32(346944)))
-		store32(mem, uint64(uint32(i32(0)))+84232, uint32(i32(346944)))
-		store32(mem, uint64(uint32(i32(0)))+84252, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+84248, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+84652, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+84648, uint32(i32(346928)))
+		store32(mem, uint64(uint32(i32(0)))+84216, uint32(i32(346928)))
+		store32(mem, uint64(uint32(i32(0)))+84236, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+84232, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(84276)
-			v4 = v3 + i32(84264)
+			t4 := v3 + i32(84260)
+			v4 = v3 + i32(84248)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(84256)
+			v5 = v3 + i32(84240)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(84268)), uint32(v5))
-			t6 := v3 + i32(84284)
-			v5 = v3 + i32(84272)
+			store32(mem, uint32(v3+i32(84252)), uint32(v5))
+			t6 := v3 + i32(84268)
+			v5 = v3 + i32(84256)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(84292)
-			v4 = v3 + i32(84280)
+			t7 := v3 + i32(84276)
+			v4 = v3 + i32(84264)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(84288)), uint32(v4))
+			store32(mem, uint32(v3+i32(84272)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(346944)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(346944)) & i32(15)
+		if (i32(346928)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(346928)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(346944) + v3
+		v4 = i32(346928) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
-		store32(mem, uint64(uint32(i32(0)))+84244, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+84228, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+84240, uint32(v4))
-		store32(mem, uint64(uint32(i32(346944)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+		store32(mem, uint64(uint32(i32(0)))+84228, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+84212, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84224, uint32(v4))
+		store32(mem, uint64(uint32(i32(346928)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -92939,7 +92939,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -92969,7 +92969,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(84520))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(84504))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -93053,7 +93053,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(84520))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(84504))))
 						v3 = t77
 					}
 				l29:
@@ -93098,7 +93098,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -93143,7 +93143,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -93157,7 +93157,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -93168,7 +93168,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -93176,7 +93176,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -93195,7 +93195,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(84520))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(84504))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -93252,7 +93252,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -93310,17 +93310,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(84264))))
+								t26 := int32(load32(mem, uint32(v0+i32(84248))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(84256)
+								v0 = v0 + i32(84240)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+84216, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+84200, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -93341,8 +93341,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(84256)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+								v2 = v8<<3 + i32(84240)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 								v4 = t31
 								{
 									{
@@ -93351,7 +93351,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+84216, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+84200, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -93366,25 +93366,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+84236, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+84224, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+84220, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+84208, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(84264))))
+					t14 := int32(load32(mem, uint32(v0+i32(84248))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(84256)
+						v0 = v0 + i32(84240)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+84216, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+84200, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -93401,27 +93401,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+84672))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+84696))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+84680))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+84700, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+84692, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+84688, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+84708, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+84660, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+84684, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+84676, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+84672, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+84692, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+84644, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -93434,13 +93434,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+84656))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+84640))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+84648))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+84632))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -93452,23 +93452,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+84660])
+									t106 := int32(mem[uint64(uint32(i32(0)))+84644])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(84664)
+												v3 = i32(84648)
 											l51:
 												{
 													{
@@ -93499,7 +93499,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+84692))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+84676))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -93515,12 +93515,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+84656))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+84640))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+84648))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+84632))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -93562,7 +93562,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+84696))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+84680))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -93588,23 +93588,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+84228, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+84240, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+84212, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84224, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -93613,8 +93613,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+84224, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+84236, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+84208, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84220, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -93623,8 +93623,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+84236, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+84224, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+84220, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+84208, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -93635,8 +93635,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+84660))
-				store32(mem, uint64(uint32(i32(0)))+84660, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+84644))
+				store32(mem, uint64(uint32(i32(0)))+84644, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -93663,24 +93663,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+84648))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+84632))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+84648, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84632, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+84652))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+84636))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+84652, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+84636, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -93690,33 +93690,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+84232, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84216, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+84668, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+84664, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+84248, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
-					store32(mem, uint64(uint32(i32(0)))+84252, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+84676, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+84652, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+84648, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84232, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+84672))
+					store32(mem, uint64(uint32(i32(0)))+84236, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+84660, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(84276)
-						v4 = v3 + i32(84264)
+						t136 := v3 + i32(84260)
+						v4 = v3 + i32(84248)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(84256)
+						v5 = v3 + i32(84240)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(84268)), uint32(v5))
-						t138 := v3 + i32(84284)
-						v5 = v3 + i32(84272)
+						store32(mem, uint32(v3+i32(84252)), uint32(v5))
+						t138 := v3 + i32(84268)
+						v5 = v3 + i32(84256)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(84292)
-						v4 = v3 + i32(84280)
+						t139 := v3 + i32(84276)
+						v4 = v3 + i32(84264)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(84288)), uint32(v4))
+						store32(mem, uint32(v3+i32(84272)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -93733,14 +93733,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
-					store32(mem, uint64(uint32(i32(0)))+84244, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+84228, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+84240, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+					store32(mem, uint64(uint32(i32(0)))+84228, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+84212, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+84224, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(84664)
+				v3 = i32(84648)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -93767,16 +93767,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
-						store32(mem, uint64(uint32(i32(0)))+84244, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+84228, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+84240, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+						store32(mem, uint64(uint32(i32(0)))+84228, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+84212, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+84224, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -93790,18 +93790,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+84232, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+84216, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(84664)
+			v3 = i32(84648)
 			{
 				{
 				l73:
@@ -93841,7 +93841,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -93859,7 +93859,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(84256)
+												v0 = v8<<3 + i32(84240)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -93878,8 +93878,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-													store32(mem, uint64(uint32(i32(0)))+84216, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+													store32(mem, uint64(uint32(i32(0)))+84200, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -93947,7 +93947,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(84520)
+													v3 = v4<<2 + i32(84504)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -93956,8 +93956,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-													store32(mem, uint64(uint32(i32(0)))+84220, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+													store32(mem, uint64(uint32(i32(0)))+84204, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -94022,9 +94022,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(84520)
+										v4 = v3<<2 + i32(84504)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -94060,7 +94060,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+84220, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+84204, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -94068,17 +94068,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(84256)
+									v3 = v4<<3 + i32(84240)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+84216, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+84200, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -94093,25 +94093,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+84236, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+								store32(mem, uint64(uint32(i32(0)))+84220, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+84224, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+84208, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+84240, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+							store32(mem, uint64(uint32(i32(0)))+84224, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+84228, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+84212, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(84664)
+				v3 = i32(84648)
 			l78:
 				{
 					{
@@ -94148,18 +94148,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
-							store32(mem, uint64(uint32(i32(0)))+84244, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+84228, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+84240, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+84672))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+84688))
+							store32(mem, uint64(uint32(i32(0)))+84228, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+84212, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+84224, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+84656))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+84664))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+84648))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+84672, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+84668, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+84664, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+84676, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+84656, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+84652, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+84648, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+84660, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -94200,9 +94200,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(84520)
+								v5 = v3<<2 + i32(84504)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -94238,7 +94238,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+84220, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+84204, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -94246,17 +94246,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(84256)
+							v3 = v5<<3 + i32(84240)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+84216, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+84200, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -94299,26 +94299,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+84228, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+84240, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+84212, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+84224, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -94330,7 +94330,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(84520)
+				v3 = v5<<2 + i32(84504)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -94340,7 +94340,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+84220, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+84204, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -94398,17 +94398,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(84256)
+		v3 = v4<<3 + i32(84240)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+84216, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+84200, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -94443,7 +94443,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(84520)
+		v5 = v3<<2 + i32(84504)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -94451,7 +94451,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+84220, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+84204, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -94509,7 +94509,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(84520)
+				v3 = v5<<2 + i32(84504)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -94518,7 +94518,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+84220, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+84204, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -94576,15 +94576,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(84256)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+		v2 = v8<<3 + i32(84240)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+84216, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+84200, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -94598,8 +94598,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+84236, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+84224, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+84220, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+84208, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -94633,7 +94633,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -94641,7 +94641,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -94649,7 +94649,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+84224, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84208, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -94719,7 +94719,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(84520)
+								v2 = v4<<2 + i32(84504)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -94728,8 +94728,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-								store32(mem, uint64(uint32(i32(0)))+84220, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+								store32(mem, uint64(uint32(i32(0)))+84204, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -94769,7 +94769,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(84256)
+					v6 = v5<<3 + i32(84240)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -94788,8 +94788,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-						store32(mem, uint64(uint32(i32(0)))+84216, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+						store32(mem, uint64(uint32(i32(0)))+84200, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -94808,9 +94808,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -94822,7 +94822,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(84256)
+							v6 = v5<<3 + i32(84240)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -94841,8 +94841,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-								store32(mem, uint64(uint32(i32(0)))+84216, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+								store32(mem, uint64(uint32(i32(0)))+84200, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -94855,7 +94855,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -94910,7 +94910,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(84520)
+								v2 = v4<<2 + i32(84504)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -94919,8 +94919,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-								store32(mem, uint64(uint32(i32(0)))+84220, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+								store32(mem, uint64(uint32(i32(0)))+84204, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -94958,32 +94958,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+84224, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+84208, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+84236, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+				store32(mem, uint64(uint32(i32(0)))+84220, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+84224, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+84208, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+84240, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+			store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+84228, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+84212, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+84224, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+84236, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84208, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+84220, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -94995,17 +94995,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(84256)
+		v0 = v2<<3 + i32(84240)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+84216, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+84200, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -95040,10 +95040,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(84520)
+		v4 = v2<<2 + i32(84504)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -95051,7 +95051,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+84220, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+84204, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -95097,13 +95097,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+84248))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+84248, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+84232, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -95165,9 +95165,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -95188,7 +95188,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(84256)
+													v8 = v11<<3 + i32(84240)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -95207,8 +95207,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-														store32(mem, uint64(uint32(i32(0)))+84216, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+														store32(mem, uint64(uint32(i32(0)))+84200, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -95221,7 +95221,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -95276,7 +95276,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(84520)
+														v1 = v5<<2 + i32(84504)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -95285,8 +95285,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-														store32(mem, uint64(uint32(i32(0)))+84220, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+														store32(mem, uint64(uint32(i32(0)))+84204, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -95341,7 +95341,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -95370,20 +95370,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+84236, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+84220, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+84208, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+84240, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+84228, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+84212, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -95407,7 +95407,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+84696))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+84680))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -95445,7 +95445,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -95470,7 +95470,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -95479,7 +95479,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+84208, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -95494,7 +95494,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -95549,7 +95549,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(84520)
+								v3 = v4<<2 + i32(84504)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -95558,8 +95558,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-								store32(mem, uint64(uint32(i32(0)))+84220, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+								store32(mem, uint64(uint32(i32(0)))+84204, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -95599,7 +95599,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(84256)
+					v6 = v5<<3 + i32(84240)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -95610,8 +95610,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-					store32(mem, uint64(uint32(i32(0)))+84216, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+					store32(mem, uint64(uint32(i32(0)))+84200, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -95633,9 +95633,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+84240))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -95647,7 +95647,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(84256)
+								v6 = v5<<3 + i32(84240)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -95666,8 +95666,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
-									store32(mem, uint64(uint32(i32(0)))+84216, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
+									store32(mem, uint64(uint32(i32(0)))+84200, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -95680,7 +95680,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84232))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -95735,7 +95735,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(84520)
+									v3 = v4<<2 + i32(84504)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -95744,8 +95744,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
-									store32(mem, uint64(uint32(i32(0)))+84220, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
+									store32(mem, uint64(uint32(i32(0)))+84204, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -95783,32 +95783,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+84208, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+84236, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+84224))
+					store32(mem, uint64(uint32(i32(0)))+84220, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+84208))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+84224, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+84208, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+84240, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+84228))
+				store32(mem, uint64(uint32(i32(0)))+84224, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+84212))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+84228, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+84212, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+84236))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+84224, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+84236, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+84208, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+84220, uint32(i32(0)))
 				return
 			}
 		}
@@ -95821,17 +95821,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(84256)
+		v1 = v3<<3 + i32(84240)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+84216))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+84200))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+84216, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+84200, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -95866,9 +95866,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(84520)
+		v4 = v3<<2 + i32(84504)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+84220))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+84204))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -95876,7 +95876,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+84220, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+84204, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -95942,7 +95942,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -95958,7 +95958,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -95979,7 +95979,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -96035,7 +96035,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(78892))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(78876))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -96056,7 +96056,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -96082,13 +96082,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+84716))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+84700))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+84724))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+84708))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+84720))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -96108,8 +96108,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+84724, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+84720, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84708, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84704, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -96145,10 +96145,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+84716))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+84700))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+84716, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+84720))
+				store32(mem, uint64(uint32(i32(0)))+84700, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -96166,15 +96166,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84716))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84700))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84724))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84708))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84720))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -96257,12 +96257,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84716))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84700))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+84720))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+84704))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -96346,7 +96346,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(60752)
+			p12 := i32(60748)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -96355,7 +96355,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -96432,7 +96432,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -96455,7 +96455,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -96474,7 +96474,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -96495,13 +96495,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(84728), i32(84732), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(84712), i32(84716), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84732))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(84728), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84716))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(84712), t2)
 		v4 = t3
 	}
 l1:
@@ -96510,10 +96510,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84728))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84712))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -96531,13 +96531,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(84728), i32(84732), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(84712), i32(84716), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84732))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(84728), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+84716))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(84712), t2)
 		v3 = t3
 	}
 l1:
@@ -96546,10 +96546,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84728))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+84712))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -96614,7 +96614,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81744))
 	if t0 != i32(-1) {
 		return
 	}
@@ -96636,7 +96636,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+81760, uint32(i32(84736)))
+			store32(m.memory, uint64(uint32(i32(0)))+81744, uint32(i32(84720)))
 			goto l2
 		}
 	l1:
@@ -96673,43 +96673,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+81760, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+81744, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81744))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+81760, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+81744, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81760))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+81744))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84764))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84748))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(84740)
-		store32(mem, uint64(uint32(i32(0)))+84764, uint32(i32(84740)))
+		v1 = i32(84724)
+		store32(mem, uint64(uint32(i32(0)))+84748, uint32(i32(84724)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(80480))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(80464))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(78920), t3)
+	t4 := ___lctrans(t2+i32(78904), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -96920,7 +96920,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -97346,9 +97346,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+81760))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+81744))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+81760, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+81744, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -97388,7 +97388,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+81760))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+81744))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -97529,22 +97529,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84768))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84752))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84768))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+84752))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+81880))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+81864))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+81880))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+81864))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -97859,7 +97859,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -97869,14 +97869,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+84712, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+84696, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -97911,7 +97911,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -97932,7 +97932,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -97960,7 +97960,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -97970,7 +97970,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -98100,7 +98100,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -98110,7 +98110,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -98226,13 +98226,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(46958), v3, i32(4))
+			t2 := m._memchr(i32(46913), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -98331,7 +98331,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(46958), t0, i32(4))
+		t1 := m._memchr(i32(46913), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -98352,12 +98352,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(84772)
+	return i32(84756)
 }
 func ___ofl_unlock() {
 }
@@ -99190,7 +99190,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(80575))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(80559))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -99269,7 +99269,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(22219)
+											v38 = i32(22215)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -99277,13 +99277,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(22222)
+											v38 = i32(22218)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(22220)
+											p123 := i32(22216)
 											if v36 != 0 {
-												p123 = i32(22225)
+												p123 = i32(22221)
 											}
 											v38 = p123
 											var p124 int32
@@ -100121,7 +100121,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(60752), i32(1), v0)
+															_ = m.___fwritex(i32(60748), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -100292,7 +100292,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(60752), i32(1), v0)
+															_ = m.___fwritex(i32(60748), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -100450,13 +100450,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(49796)
+												p137 := i32(49751)
 												if v20 != 0 {
-													p137 = i32(36836)
+													p137 = i32(36832)
 												}
-												p138 := i32(51584)
+												p138 := i32(51539)
 												if v20 != 0 {
-													p138 = i32(38595)
+													p138 = i32(38591)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -100534,13 +100534,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(22209)
+										v32 = i32(22205)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+84712))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+84696))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -100551,7 +100551,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(22209)
+										v32 = i32(22205)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -100600,7 +100600,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(22209)
+										v32 = i32(22205)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -100610,7 +100610,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(81104))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(81088))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -100625,7 +100625,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(22209)
+												v32 = v31>>4 + i32(22205)
 												v23 = i32(2)
 												goto l71
 											}
@@ -100658,7 +100658,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(22209)
+										v32 = i32(22205)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -100681,7 +100681,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(22209)
+											v32 = i32(22205)
 											goto l62
 										}
 									l75:
@@ -100689,13 +100689,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(22210)
+										v32 = i32(22206)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(22209)
+										p68 := i32(22205)
 										if v23 != 0 {
-											p68 = i32(22211)
+											p68 = i32(22207)
 										}
 										v32 = p68
 									}
@@ -100796,7 +100796,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(61370)
+							p87 := i32(61366)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -100814,7 +100814,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(22209)
+						v32 = i32(22205)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -101012,7 +101012,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(22209)
+			v32 = i32(22205)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -101239,7 +101239,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -101350,7 +101350,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(81104))])
+			t364 := int32(mem[uint32(v21+i32(81088))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -101615,7 +101615,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -101822,7 +101822,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(69568), i32(81768))
+	_ = m._fputs(i32(69564), i32(81752))
 	_abort()
 	panic("unreachable")
 }
@@ -101857,7 +101857,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -102152,7 +102152,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(81121))])
+						t18 := int32(mem[uint32(v5+i32(81105))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -102188,7 +102188,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(81121))])
+					t23 := int32(mem[uint32(v5+i32(81105))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -102204,7 +102204,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -102293,7 +102293,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -102308,7 +102308,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(81121))])
+					t35 := int32(mem[uint32(v5+i32(81105))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -102338,7 +102338,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(81121))])
+						t41 := int32(mem[uint32(v5+i32(81105))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -102384,7 +102384,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(81121))])
+					t48 := int32(mem[uint32(v5+i32(81105))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -102399,11 +102399,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(81377))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(81361))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(81121))])
+					t52 := int32(mem[uint32(v5+i32(81105))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -102433,7 +102433,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(81121))])
+						t58 := int32(mem[uint32(v5+i32(81105))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -102479,7 +102479,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(81121))])
+					t64 := int32(mem[uint32(v5+i32(81105))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -102491,7 +102491,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(81121))])
+			t66 := int32(mem[uint32(v5+i32(81105))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -102516,12 +102516,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(81121))])
+				t71 := int32(mem[uint32(v5+i32(81105))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -102548,14 +102548,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -102773,7 +102773,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -103081,7 +103081,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -103400,7 +103400,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -103438,14 +103438,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -103514,12 +103514,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(81352))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(81336))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(81392))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(81376))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -103567,7 +103567,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(81392))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(81376))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -103967,7 +103967,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -104258,7 +104258,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -104338,14 +104338,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -105622,7 +105622,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1123() {
-	_ = m._fputs(i32(69568), i32(81768))
+	_ = m._fputs(i32(69564), i32(81752))
 	_abort()
 	panic("unreachable")
 }
@@ -108321,7 +108321,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(84784)
+	p1 := i32(84768)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -108370,7 +108370,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84740))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+84724))
 				if t6 != 0 {
 					goto l6
 				}
@@ -108382,7 +108382,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(81424))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(81408))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -108422,7 +108422,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -108456,7 +108456,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84740))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+84724))
 		if t0 != 0 {
 			goto l2
 		}
@@ -108464,7 +108464,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -108496,7 +108496,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+84712, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+84696, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -108961,4 +108961,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\nlocal function slot_has_stayed()\n  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif in_cluster and not is_this_server(ARGV[4], epoch) then\n  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then\n  redis.call('SET', KEYS[1], text)\n  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\nend\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = (T < floor or too_high) and string.format('%.0f', floor) or ARGV[3]\nredis.call('SET', KEYS[2], stored, 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00its master %.*s%s: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00wait for the startup delay. This happens when a group is first used and after each failover or restart, because a former master may have granted locks. To shorten it, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait within 3 s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x0036ca32bdc7ad0a81bb7d7e3d47eef8c7fd4159ad\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00fb139420da957a0046098b4ed9af47313854d542\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x005a8e27d9def308de987549c405743aae76f44641\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe4\x93\x00\x00\x01\x00\x00\x00\x1eU\x00\x009\x00\x00\x00\xdeu\x00\x00:\x00\x00\x00\xbb\x0e\x01\x00;\x00\x00\x00\x9b\xb2\x00\x00<\x00\x00\x00\x93\xa5\x00\x00=\x00\x00\x00Q\x8f\x00\x00>\x00\x00\x00\xbaf\x00\x001\x00\x00\x00\x95\x96\x00\x002\x00\x00\x00̑\x00\x00!\x00\x00\x00\xe7o\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00~\x0e\x01\x00\x19\x00\x00\x00>\xc2\x00\x00\x1b\x00\x00\x00\xb5\xb3\x00\x00$\x00\x00\x00&\x85\x00\x00%\x00\x00\x00\x9fg\x00\x00&\x00\x00\x00\x14\x86\x00\x006\x00\x00\x00\xbd\xa5\x00\x007\x00\x00\x00b\x8f\x00\x004\x00\x00\x00l\x8f\x00\x003\x00\x00\x00@\x8f\x00\x005\x00\x00\x00\x9c\xb7\x00\x00\x1e\x00\x00\x00\x80\x87\x00\x00 \x00\x00\x00\x9bd\x00\x00\"\x00\x00\x00+\x86\x00\x00#\x00\x00\x00\xedS\x00\x00\n\x00\x00\x00 \x97\x00\x00\a\x00\x00\x00]Z\x00\x00\v\x00\x00\x00Q\xd7\x00\x00\f\x00\x00\x00h\x99\x00\x00\r\x00\x00\x006\x99\x00\x00\r\x00\x00\x00_\xd3\x00\x00\x0e\x00\x00\x00<~\x00\x00\x0e\x00\x00\x00q\xd2\x00\x00\x0f\x00\x00\x00[\xb2\x00\x00\x0f\x00\x00\x00\tT\x00\x008\x00\x00\x00\x15\x84\x00\x00\t\x00\x00\x00\x11d\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\\\xb0\x00\x00\x02\x00\x00\x00I\xb0\x00\x00\x02\x00\x00\x00!\xa5\x00\x00\x03\x00\x00\x00L\xb3\x00\x00\x04\x00\x00\x00ڥ\x00\x00\x05\x00\x00\x007Y\x00\x00\x05\x00\x00\x00}r\x00\x00\x06\x00\x00\x00\xa6\xb1\x00\x00\x10\x00\x00\x00\x8b\xaf\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb4Z\x00\x00\x01\x00\x00\x00H\x92\x00\x00\xd6]\x00\x00\x00\x00\x00\x00Jc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xfd\x91\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00Vb\x00\x00\xbf\x99\x00\x00\x00\x00\x00\x00˯\x00\x00q\xc3\x00\x00\x00\x00\x00\x00F\x98\x00\x00,\xc5\x00\x00\x00\x00\x00\x00o\xb0\x00\x00\xa9\xc3\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00u\xa2\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x82\x92\x00\x00\xb5\x87\x00\x00\xf5\xe9\x00\x00\b\x00\x00\x00M\x93\x00\x00\xb5\x87\x00\x00\x9e\xec\x00\x00\x10\x00\x00\x00\xe9\x92\x00\x00\xb5\x87\x00\x00S\xea\x00\x00\x18\x00\x00\x00n\x92\x00\x00\xb5\x87\x00\x00t\xeb\x00\x00 \x00\x00\x005\x93\x00\x00\xb5\x87\x00\x00\xf8\xea\x00\x00(\x00\x00\x00Ւ\x00\x00\xb5\x87\x00\x00\x93\xeb\x00\x000\x00\x00\x00\xbe\x92\x00\x00\xb5\x87\x00\x00\x90\xe9\x00\x008\x00\x00\x00\xe8c\x00\x00\xff\xa5\x00\x00*\xea\x00\x00@\x00\x00\x00#j\x00\x00\xff\xa5\x00\x00L\xec\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\x00\x00\x005\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00B\x00\x00\x00C\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x1a\x01\x00.\x00\x00\x00\x00\x00\x00\x00W\x00\x00\x00X\x00\x00\x00`\x00\x00\x00a\x00\x00\x00b\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffk\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\xac\x00\x00\xf1\xc1\x00\x00sV\x00\x00~V\x00\x00Z\v\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf2\xbf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x14\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x000\x0f\x00\x00m\x00\x00\x00n\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00\x00\x10\x00\x00F\x1b\x00\x00;\x1b\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\x1c\xc0\x00\x00\x15\x00\x00\x00\xeb\xc7\x00\x00\x17\x00\x00\x00R\xc3\x00\x00\x19\x00\x00\x00\xc4\xc7\x00\x00\x19\x00\x00\x00ӹ\x00\x00\x1f\x00\x00\x00p\xc2\x00\x00\x1f\x00\x00\x00\\\xc9\x00\x00'\x00\x00\x00x\xc9\x00\x00)\x00\x00\x00Y\xc3\x00\x00*\x00\x00\x00\xfb\xc0\x00\x00+\x00\x00\x00ֿ\x00\x00/\x00\x00\x00\xcd\xd0\x00\x000\x00\x00\x00\xdc\xc7\x00\x00-\x00\x00\x00{\xc2\x00\x00-\x00\x00\x00d\xc2\x00\x00-\x00\x00\x00\x84\xc9\x00\x00,\x00\x00\x00\x90\xac\x00\x00\x1c\x00\x00\x00\x17\xa8\x00\x00\x13\x00\x00\x00\x05j\x00\x00\x14\x00\x00\x00\xa6\xa9\x00\x00\x16\x00\x00\x00\x88d\x00\x00\x18\x00\x00\x00\x91\xa9\x00\x00\x18\x00\x00\x00Y\x96\x00\x00(\x00\x00\x00\xe3\xa7\x00\x00.\x00\x00\x00?\xa6\x00\x00\x1d\x00\x00\x00\xffT\x00\x000\x00\x00\x00w\x8c\x00\x00-\x00\x00\x00\xf2\xa7\x00\x00-\x00\x00\x00\xb1\xa7\x00\x00-\x00\x00\x00\x1d~\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x1a\x8c\x00\x00\x1a\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ޚ\x00\x00\xe7\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x1a\x8c\x00\x00\x1a\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83d\x00\x00\x90\x91\x00\x00\xe7\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x1a\x8c\x00\x00\x1a\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83d\x00\x00\x88\x91\x00\x00ޚ\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x007\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x90\x91\x00\x00kV\x00\x00³\x00\x00\xe7\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڐ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ғ\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00kV\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\xe7\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00zd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ޚ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00Ě\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ڐ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00³\x00\x00̚\x00\x00\x83d\x00\x007\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe4f\x00\x00\xe4f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00Ě\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00̚\x00\x00³\x00\x00\x00\x00\x00\x007\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe4f\x00\x00\xe4f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00̚\x00\x00ڐ\x00\x00\x01e\x00\x00\x00\x00\x00\x007\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe4f\x00\x00\xe4f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\x91\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x9e\x8f\x00\x00\xe8\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00J\x87\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000\x9c\x00\x00\x1f\xd6\x00\x00\xb0\x1e\x01\x00\x18\x00\x00\x00\xd3\xd7\x00\x00\\\xa9\x00\x00\x10\x1f\x01\x00\x0e\x00\x00\x00\xce(\x00\x00\xf2\xb4\x00\x00H\x1f\x01\x00#\x00\x00\x00Q\x1b\x00\x00m\xb5\x00\x00\xd4\x1f\x01\x00\n\x00\x00\x00-1\x00\x00D\xb5\x00\x00\xfc\x1f\x01\x00\x0e\x00\x00\x00Z\x04\x00\x003\xa9\x00\x004 \x01\x00\x02\x00\x00\x00\n\x10\x00\x00N\xd5\x00\x00< \x01\x00\r\x00\x00\x00\x94\x02\x01\x00\xf6\xd5\x00\x00p \x01\x00\x1e\x00\x00\x00=\n\x00\x00\xdf\xd4\x00\x00\xe8 \x01\x00\x1d\x00\x00\x00g'\x00\x00F\xb6\x00\x00\\!\x01\x00\b\x00\x00\x00\xea\x1d\x00\x00\xcd\xd5\x00\x00|!\x01\x00\v\x00\x00\x00\x84\xda\x00\x00w\xd5\x00\x00\xa8!\x01\x00\n\x00\x00\x00_~\x00\x00j\xd7\x00\x00\xd0!\x01\x00\x19\x00\x00\x00\xa6\x1f\x00\x00\x9f\xd6\x00\x004\"\x01\x00(\x00\x00\x00\xcd\xdb\x00\x00\xa4\xd5\x00\x00\xd4\"\x01\x00\x11\x00\x00\x00G\xdf\x00\x00\x1b\xb5\x00\x00\x18#\x01\x00\"\x00\x00\x00\x81\xaa\x00\x00\x9e\xde\x00\x00\xa0#\x01\x00\x05\x00\x00\x00\xe2\xf0\x00\x00E\xb7\x00\x00\xb4#\x01\x00\x0e\x00\x00\x00\x96\x18\x00\x00%\xd5\x00\x00\xec#\x01\x00\v\x00\x00\x00\xde\x12\x00\x00\x93\xd7\x00\x00\x18$\x01\x00\x1f\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbe\xe8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa9\xe6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb3\xe6\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00b\xe9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00O\xe9\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00>\xe9\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xc7\xe8\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00K\x87\x00\x00\\\xd7\x00\x00x\xd6\x00\x00\x00\x00\x00\x00Q\x10\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xa7\x00\x00\x00\x00\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00/\x94\x00\x00Q\x10\x01\x00\x00\x00\x00\x00Ñ\x00\x00_\xaf\x00\x00\x00\x00\x00\x00Ñ\x00\x00\xa4\x87\x00\x00\x01\x00\x00\x00Ñ\x00\x00\x93\xa2\x00\x00\x01\x00\x00\x00Ñ\x00\x00\xd3o\x00\x00\x01\x00\x00\x00K\x87\x00\x00vu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\x85o\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xff}\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00B\xb6\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00z\xaa\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x86\x91\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x0f\x8f\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x8c\x98\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00w\x95\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x01~\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf3\xb5\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00_V\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00@)\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00E)\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdb\xc5\x00\x00\x17\xc6\x00\x00p\x90\x00\x00֡\x00\x00\xf1\x8f\x00\x00w\x86\x00\x00\x86b\x00\x00\xbfb\x00\x00\xf0\x9a\x00\x00qZ\x00\x00\x93o\x00\x00\xa3T\x00\x00\xe7X\x00\x00I\xd2\x00\x00\x86\x99\x00\x00\x10\xa2\x00\x00\x18\x8e\x00\x00X\xc5\x00\x00mm\x00\x00\x95\xa3\x00\x00ѣ\x00\x00|\xba\x00\x00w\xc6\x00\x00\x17\xc1\x00\x00\xb8\n\x01\x00\xbf\x88\x00\x00cc\x00\x00\x99\xc6\x00\x00\r\xc7\x00\x00\xfc\xc6\x00\x00ȳ\x00\x00\x86\xae\x00\x00OT\x00\x00\xb7\x8a\x00\x00\x8bl\x00\x00\xd80\x00\x00ˆ\x00\x00r\xb7\x00\x007\x86\x00\x00y\x95\x00\x00\xe6/\x00\x00\xba\xe5\x00\x00\x00\x00\x00\x00\xa0\xac\x00\x00N\xc6\x00\x00ج\x00\x00ج\x00\x00ج\x00\x00ج\x00\x00\x02^\x00\x00__\x00\x00-i\x00\x00\xdb`\x00\x002h\x00\x00׃\x00\x00\xf2\xad\x00\x00\x1am\x00\x00H\x85\x00\x00ۈ\x00\x00\x98\v\x01\x00\x98|\x00\x00\x00\x00\x00\x00\xc6e\x00\x00\xd1e\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\xa3\x00\x00\xa9\xb7\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xa3\x00\x00\xabZ\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\xa3\x00\x00\x9bT\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00'\xa3\x00\x00w\xa3\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Xn\x00\x00\xa2\x91\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x000\xdf\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\\n\x00\x00\xa6\x91\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00Gn\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19n\x00\x00'X\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x87\xa2\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\x9a\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x18\xdf\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k]\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x81\xd4\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00)n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xc6m\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd7m\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x006n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xe4m\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5m\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xbf\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xbf\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x89V\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00;\xaa\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00&\x98\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x06\x8f\x00\x00\x1c\x97\x00\x00\x8b\xa5\x00\x00\x00\x00\x00\x00w\xa5\x00\x00\x1f\f\x01\x00\xba\xa6\x00\x00ʦ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1p\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00bl\x00\x00zl\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-[\x00\x00\xb8\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa5\x99\x00\x00\xed\v\x01\x00\x04\x95\x00\x00\x04\x95\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x03\x98\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xb5\x91\x00\x00\xb8\x99\x00\x00\x9b\x9a\x00\x00\x00\x00\x00\x00\x82\x9a\x00\x00\x02\f\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00y|\x00\x00ٓ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x8c\x00\x00\x1ep\x00\x00K\x9a\x00\x00W\x97\x00\x00\x1c\x97\x00\x00\x06\x8f\x00\x00\x90\xe6\x00\x00\x9c\xde\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb5\x9b\x00\x00A\xb0\x00\x00K\xaf\x00\x00\x1a\x96\x00\x00&~\x00\x00\x8bX\x00\x00ڥ\x00\x00\xff\xae\x00\x00\x17\xc9\x00\x00\t\xd1\x00\x00b\xd1\x00\x00.\xd1\x00\x00¹\x00\x00\xd3\xd0\x00\x00\xe8\xd0\x00\x00\x1c\xd1\x00\x00\xfb\xb9\x00\x00\xf8\xd0\x00\x00\xe9\xb9\x00\x00\x88\xc2\x00\x00\xbf\xd0\x00\x00\xb4\xb9\x00\x00]\xc3\x00\x00\xc8\xc7\x00\x00\xe0\xc7\x00\x00\xba\xc3\x00\x005\x02\x01\x00\xaav\x00\x00\xed\x01\x01\x00\xa6\x8f\x00\x00\xf9k\x00\x00\v\xb1\x00\x00}\xb2\x00\x00Q\x9a\x00\x00OX\x00\x00aX\x00\x00\xa1\x98\x00\x00W\x89\x00\x00.U\x00\x00+0\x00\x00\x93[\x00\x00ϓ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdaf\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00m\xa5\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00Q\xa5\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00F\xa5\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00]\xa5\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xaa\x91\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xa6\x91\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00CX\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xed\xa2\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00&\x9a\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00Ő\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x80]\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00*\x8f\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x92V\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x003\x8f\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x9bV\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x004X\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xf7c\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xa8V\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00;\xaa\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00Q\xa7\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00q\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x04m\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x04\x95\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x8fo\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\xeao\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00!\xa9\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00_\x90\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00Fb\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xa6\x91\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xb9\x93\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xf7\xae\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xdeV\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00]\xa8\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00ݏ\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\x00\xb2\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00P\xaf\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00Kb\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\x1bj\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xef\x95\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\x00\x00\x00\xb9\x00\x00\x000K\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00h?\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nif type(owner) == 'table' then return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner end\nlocal left = redis.call('PTTL', KEYS[1])\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\nlocal function slot_has_stayed()\n  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif in_cluster and not is_this_server(ARGV[4], epoch) then\n  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then\n  redis.call('SET', KEYS[1], text)\n  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\nend\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nif owner and owner ~= 'redlock:shared' then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nif ARGV[3] == '0' then\n  if ends > now then return {0, tostring(ends - now)} end\n  if not owner and redis.pcall('ZRANGE', line, 0, 0)[1] then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n  end\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s then break end\n    local n = redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return {0, tostring(left)} end\n    redis.call('ZREM', line, s)\n  end\nend\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif not owner then redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2]) end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif repair then\n  if T < known then return {-1, string.format('%.0f', known)} end\nelse\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00an operation on this lock is under way\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a server that has just started looks like one that crashed and lost its locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00wait for the startup delay. This happens once after a server starts or is first used, because a single remote server may have just replaced one that held locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00make all nodes available, or wait for the startup delay. This happens once after a server starts or is first used, because a majority alone cannot show that no locks were lost. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00wait for the startup delay. This happens once after a server starts or is first used, because clients cannot rule out that it has lost locks. For throw-away servers, set a short max-ttl, such as 10 s, in all clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00node %u: was admitted, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00its master %.*s%s: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00wait for the startup delay. This happens when a group is first used and after each failover or restart, because a former master may have granted locks. To shorten it, set a short max-ttl, such as 10 s, in all clients. If no lock was ever acquired with this list of nodes, 'redlock admit' with the same options (in C, REDLOCK_GUARD_NEW) ends the wait within 3 s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x005571fc20bba34330b0241129692e6b2ef3da8e8d\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00e8c12887319596723d95dddc56fb08103be9f709\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x002bffe3cdce90d05c33e477146f5169956326ab42\x00fb139420da957a0046098b4ed9af47313854d542\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x005a8e27d9def308de987549c405743aae76f44641\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set = KEYS[1], KEYS[2]\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner ~= 'redlock:shared' then return owner and 0 or -1 end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nif last then return was end\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\xe0\x93\x00\x00\x01\x00\x00\x00\x1aU\x00\x009\x00\x00\x00\xdau\x00\x00:\x00\x00\x00\xb7\x0e\x01\x00;\x00\x00\x00\x97\xb2\x00\x00<\x00\x00\x00\x8f\xa5\x00\x00=\x00\x00\x00M\x8f\x00\x00>\x00\x00\x00\xb6f\x00\x001\x00\x00\x00\x91\x96\x00\x002\x00\x00\x00ȑ\x00\x00!\x00\x00\x00\xe3o\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00z\x0e\x01\x00\x19\x00\x00\x00\x11\xc2\x00\x00\x1b\x00\x00\x00\xb1\xb3\x00\x00$\x00\x00\x00\"\x85\x00\x00%\x00\x00\x00\x9bg\x00\x00&\x00\x00\x00\x10\x86\x00\x006\x00\x00\x00\xb9\xa5\x00\x007\x00\x00\x00^\x8f\x00\x004\x00\x00\x00h\x8f\x00\x003\x00\x00\x00<\x8f\x00\x005\x00\x00\x00o\xb7\x00\x00\x1e\x00\x00\x00|\x87\x00\x00 \x00\x00\x00\x97d\x00\x00\"\x00\x00\x00'\x86\x00\x00#\x00\x00\x00\xe9S\x00\x00\n\x00\x00\x00\x1c\x97\x00\x00\a\x00\x00\x00YZ\x00\x00\v\x00\x00\x00M\xd7\x00\x00\f\x00\x00\x00d\x99\x00\x00\r\x00\x00\x002\x99\x00\x00\r\x00\x00\x002\xd3\x00\x00\x0e\x00\x00\x008~\x00\x00\x0e\x00\x00\x00D\xd2\x00\x00\x0f\x00\x00\x00W\xb2\x00\x00\x0f\x00\x00\x00\x05T\x00\x008\x00\x00\x00\x11\x84\x00\x00\t\x00\x00\x00\rd\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00X\xb0\x00\x00\x02\x00\x00\x00E\xb0\x00\x00\x02\x00\x00\x00\x1d\xa5\x00\x00\x03\x00\x00\x00H\xb3\x00\x00\x04\x00\x00\x00֥\x00\x00\x05\x00\x00\x003Y\x00\x00\x05\x00\x00\x00yr\x00\x00\x06\x00\x00\x00\xa2\xb1\x00\x00\x10\x00\x00\x00\x87\xaf\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xb0Z\x00\x00\x01\x00\x00\x00D\x92\x00\x00\xd2]\x00\x00\x00\x00\x00\x00Fc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xf9\x91\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00Rb\x00\x00\xbb\x99\x00\x00\x00\x00\x00\x00ǯ\x00\x00D\xc3\x00\x00\x00\x00\x00\x00B\x98\x00\x00\xff\xc4\x00\x00\x00\x00\x00\x00k\xb0\x00\x00|\xc3\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00q\xa2\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00~\x92\x00\x00\xb1\x87\x00\x00\xf1\xe9\x00\x00\b\x00\x00\x00I\x93\x00\x00\xb1\x87\x00\x00\x9a\xec\x00\x00\x10\x00\x00\x00\xe5\x92\x00\x00\xb1\x87\x00\x00O\xea\x00\x00\x18\x00\x00\x00j\x92\x00\x00\xb1\x87\x00\x00p\xeb\x00\x00 \x00\x00\x001\x93\x00\x00\xb1\x87\x00\x00\xf4\xea\x00\x00(\x00\x00\x00ђ\x00\x00\xb1\x87\x00\x00\x8f\xeb\x00\x000\x00\x00\x00\xba\x92\x00\x00\xb1\x87\x00\x00\x8c\xe9\x00\x008\x00\x00\x00\xe4c\x00\x00\xfb\xa5\x00\x00&\xea\x00\x00@\x00\x00\x00\x1fj\x00\x00\xfb\xa5\x00\x00H\xec\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\x00\x00\x005\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00B\x00\x00\x00C\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xf0\x19\x01\x00.\x00\x00\x00\x00\x00\x00\x00W\x00\x00\x00X\x00\x00\x00`\x00\x00\x00a\x00\x00\x00b\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffk\x00\x00\x00\x00\x00\x00\x00l\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\xac\x00\x00\xc4\xc1\x00\x00oV\x00\x00zV\x00\x00V\v\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ſ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x14\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\r\x00\x00\x00\x14\x00\x00\x00\x0f\x00\x00\x000\x0f\x00\x00m\x00\x00\x00n\x00\x00\x00o\x00\x00\x00p\x00\x00\x00q\x00\x00\x00\x00\x10\x00\x00F\x1b\x00\x00;\x1b\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00\xef\xbf\x00\x00\x15\x00\x00\x00\xbe\xc7\x00\x00\x17\x00\x00\x00%\xc3\x00\x00\x19\x00\x00\x00\x97\xc7\x00\x00\x19\x00\x00\x00\xa6\xb9\x00\x00\x1f\x00\x00\x00C\xc2\x00\x00\x1f\x00\x00\x00/\xc9\x00\x00'\x00\x00\x00K\xc9\x00\x00)\x00\x00\x00,\xc3\x00\x00*\x00\x00\x00\xce\xc0\x00\x00+\x00\x00\x00\xa9\xbf\x00\x00/\x00\x00\x00\xa0\xd0\x00\x000\x00\x00\x00\xaf\xc7\x00\x00-\x00\x00\x00N\xc2\x00\x00-\x00\x00\x007\xc2\x00\x00-\x00\x00\x00W\xc9\x00\x00,\x00\x00\x00\x8c\xac\x00\x00\x1c\x00\x00\x00\x13\xa8\x00\x00\x13\x00\x00\x00\x01j\x00\x00\x14\x00\x00\x00\xa2\xa9\x00\x00\x16\x00\x00\x00\x84d\x00\x00\x18\x00\x00\x00\x8d\xa9\x00\x00\x18\x00\x00\x00U\x96\x00\x00(\x00\x00\x00ߧ\x00\x00.\x00\x00\x00;\xa6\x00\x00\x1d\x00\x00\x00\xfbT\x00\x000\x00\x00\x00s\x8c\x00\x00-\x00\x00\x00\xee\xa7\x00\x00-\x00\x00\x00\xad\xa7\x00\x00-\x00\x00\x00\x19~\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x16\x8c\x00\x00\x16\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ښ\x00\x00\xe3\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x16\x8c\x00\x00\x16\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7fd\x00\x00\x8c\x91\x00\x00\xe3\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7fd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x16\x8c\x00\x00\x16\x8c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7fd\x00\x00\x84\x91\x00\x00ښ\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x003\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x8c\x91\x00\x00gV\x00\x00\xbe\xb3\x00\x00\xe3\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0590\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Γ\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00gV\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\xe3\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00vd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ښ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\xc0\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0590\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbe\xb3\x00\x00Ț\x00\x00\x7fd\x00\x003\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0f\x00\x00\xe0f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\xc0\x9a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Ț\x00\x00\xbe\xb3\x00\x00\x00\x00\x00\x003\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0f\x00\x00\xe0f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00Ț\x00\x00\u0590\x00\x00\xfdd\x00\x00\x00\x00\x00\x003\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe0f\x00\x00\xe0f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\x91\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x91\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x9a\x8f\x00\x00\xe4\x8f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00k\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00F\x87\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfdd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x7fd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x9c\x00\x00\xf2\xd5\x00\x00\xa0\x1e\x01\x00\x18\x00\x00\x00\xcf\xd7\x00\x00X\xa9\x00\x00\x00\x1f\x01\x00\x0e\x00\x00\x00\xce(\x00\x00r\xd6\x00\x008\x1f\x01\x00#\x00\x00\x00Q\x1b\x00\x00@\xb5\x00\x00\xc4\x1f\x01\x00\n\x00\x00\x00)1\x00\x00\x17\xb5\x00\x00\xec\x1f\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00/\xa9\x00\x00$ \x01\x00\x02\x00\x00\x00\n\x10\x00\x00!\xd5\x00\x00, \x01\x00\r\x00\x00\x00\x90\x02\x01\x00\xc9\xd5\x00\x00` \x01\x00\x1e\x00\x00\x00=\n\x00\x00\xb2\xd4\x00\x00\xd8 \x01\x00\x1d\x00\x00\x00g'\x00\x00\x19\xb6\x00\x00L!\x01\x00\b\x00\x00\x00\xea\x1d\x00\x00\xa0\xd5\x00\x00l!\x01\x00\v\x00\x00\x00\x80\xda\x00\x00J\xd5\x00\x00\x98!\x01\x00\n\x00\x00\x00[~\x00\x00f\xd7\x00\x00\xc0!\x01\x00\x19\x00\x00\x00\xa6\x1f\x00\x00\x9b\xd6\x00\x00$\"\x01\x00(\x00\x00\x00\xc9\xdb\x00\x00w\xd5\x00\x00\xc4\"\x01\x00\x11\x00\x00\x00C\xdf\x00\x00\xee\xb4\x00\x00\b#\x01\x00\"\x00\x00\x00}\xaa\x00\x00\x9a\xde\x00\x00\x90#\x01\x00\x05\x00\x00\x00\xde\xf0\x00\x00\x18\xb7\x00\x00\xa4#\x01\x00\x0e\x00\x00\x00\x96\x18\x00\x00\xf8\xd4\x00\x00\xdc#\x01\x00\v\x00\x00\x00\xde\x12\x00\x00\x8f\xd7\x00\x00\b$\x01\x00\x1f\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa0\x00\x00\x00\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\xe8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe1\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xa5\xe6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\xe6\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xaf\xe6\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00^\xe9\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00K\xe9\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00:\xe9\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xc3\xe8\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00G\x87\x00\x00X\xd7\x00\x00K\xd6\x00\x00\x00\x00\x00\x00M\x10\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xa7\x00\x00\x00\x00\x00\x00\x00\xa5\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+\x94\x00\x00M\x10\x01\x00\x00\x00\x00\x00\xbf\x91\x00\x00[\xaf\x00\x00\x00\x00\x00\x00\xbf\x91\x00\x00\xa0\x87\x00\x00\x01\x00\x00\x00\xbf\x91\x00\x00\x8f\xa2\x00\x00\x01\x00\x00\x00\xbf\x91\x00\x00\xcfo\x00\x00\x01\x00\x00\x00G\x87\x00\x00ru\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\x81o\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xfb}\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x15\xb6\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00v\xaa\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x82\x91\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\v\x8f\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x88\x98\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00s\x95\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xfd}\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00Ƶ\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00[V\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x000)\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x005)\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xae\xc5\x00\x00\xea\xc5\x00\x00l\x90\x00\x00ҡ\x00\x00\xed\x8f\x00\x00s\x86\x00\x00\x82b\x00\x00\xbbb\x00\x00\xec\x9a\x00\x00mZ\x00\x00\x8fo\x00\x00\x9fT\x00\x00\xe3X\x00\x00\x1c\xd2\x00\x00\x82\x99\x00\x00\f\xa2\x00\x00\x14\x8e\x00\x00+\xc5\x00\x00im\x00\x00\x91\xa3\x00\x00ͣ\x00\x00O\xba\x00\x00J\xc6\x00\x00\xea\xc0\x00\x00\xb4\n\x01\x00\xbb\x88\x00\x00_c\x00\x00l\xc6\x00\x00\xe0\xc6\x00\x00\xcf\xc6\x00\x00ĳ\x00\x00\x82\xae\x00\x00KT\x00\x00\xb3\x8a\x00\x00\x87l\x00\x00\xd40\x00\x00ǆ\x00\x00E\xb7\x00\x003\x86\x00\x00u\x95\x00\x00\xe2/\x00\x00\xb6\xe5\x00\x00\x00\x00\x00\x00\x9c\xac\x00\x00!\xc6\x00\x00Ԭ\x00\x00Ԭ\x00\x00Ԭ\x00\x00Ԭ\x00\x00\xfe]\x00\x00[_\x00\x00)i\x00\x00\xd7`\x00\x00.h\x00\x00Ӄ\x00\x00\xee\xad\x00\x00\x16m\x00\x00D\x85\x00\x00\u05c8\x00\x00\x94\v\x01\x00\x94|\x00\x00\x00\x00\x00\x00\xc2e\x00\x00\xcde\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004\xa3\x00\x00|\xb7\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\xa3\x00\x00\xa7Z\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\xa3\x00\x00\x97T\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00#\xa3\x00\x00s\xa3\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Tn\x00\x00\x9e\x91\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00,\xdf\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Xn\x00\x00\xa2\x91\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00Cn\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15n\x00\x00#X\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83\xa2\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\"\x9a\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb7\x90\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x14\xdf\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00g]\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00T\xd4\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00%n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xc2m\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd3m\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x002n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\xe0m\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1m\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02n\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xbb\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xbb\xd7\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x85V\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x007\xaa\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\"\x98\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x02\x8f\x00\x00\x18\x97\x00\x00\x87\xa5\x00\x00\x00\x00\x00\x00s\xa5\x00\x00\x1b\f\x01\x00\xb6\xa6\x00\x00Ʀ\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xedp\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^l\x00\x00vl\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00)[\x00\x00\xb4\x99\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1\x99\x00\x00\xe9\v\x01\x00\x00\x95\x00\x00\x00\x95\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xff\x97\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xb1\x91\x00\x00\xb4\x99\x00\x00\x97\x9a\x00\x00\x00\x00\x00\x00~\x9a\x00\x00\xfe\v\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00u|\x00\x00Փ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x8c\x00\x00\x1ap\x00\x00G\x9a\x00\x00S\x97\x00\x00\x18\x97\x00\x00\x02\x8f\x00\x00\x8c\xe6\x00\x00\x98\xde\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb1\x9b\x00\x00=\xb0\x00\x00G\xaf\x00\x00\x16\x96\x00\x00\"~\x00\x00\x87X\x00\x00֥\x00\x00\xfb\xae\x00\x00\xea\xc8\x00\x00\xdc\xd0\x00\x005\xd1\x00\x00\x01\xd1\x00\x00\x95\xb9\x00\x00\xa6\xd0\x00\x00\xbb\xd0\x00\x00\xef\xd0\x00\x00ι\x00\x00\xcb\xd0\x00\x00\xbc\xb9\x00\x00[\xc2\x00\x00\x92\xd0\x00\x00\x87\xb9\x00\x000\xc3\x00\x00\x9b\xc7\x00\x00\xb3\xc7\x00\x00\x8d\xc3\x00\x001\x02\x01\x00\xa6v\x00\x00\xe9\x01\x01\x00\xa2\x8f\x00\x00\xf5k\x00\x00\a\xb1\x00\x00y\xb2\x00\x00M\x9a\x00\x00KX\x00\x00]X\x00\x00\x9d\x98\x00\x00S\x89\x00\x00*U\x00\x00'0\x00\x00\x8f[\x00\x00˓\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6f\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00i\xa5\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00M\xa5\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00B\xa5\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00Y\xa5\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xa6\x91\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xa2\x91\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00?X\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xe9\xa2\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\"\x9a\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\xc1\x90\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00|]\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00&\x8f\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x8eV\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00/\x8f\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x97V\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x000X\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xf3c\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\xa4V\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x007\xaa\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00M\xa7\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\xfcp\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00m\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x95\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\x8bo\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00\xe6o\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\x1d\xa9\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00[\x90\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00Bb\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xa2\x91\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xb5\x93\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xf3\xae\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xdaV\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00Y\xa8\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00ُ\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\xfc\xb1\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00L\xaf\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00Gb\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\x17j\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xeb\x95\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xba\x00\x00\x00\xb9\x00\x00\x00 K\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X?\x01\x00"
