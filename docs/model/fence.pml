@@ -160,7 +160,8 @@ inline run_advance(n) {
 	fi
 }
 
-/* A node may keep its fence, as it does if the token is too far ahead of its clock. */
+/* A node may keep its fence, as it does if the token is too far ahead of its clock.
+ * The callers are atomic, because a d_step would always take the first choice. */
 inline store_repair(n) {
 	if :: fence[n] < token[0] -> fence[n] = token[0] :: skip fi
 }
