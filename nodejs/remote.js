@@ -180,10 +180,12 @@ class Client {
     this.#post('close');
   }
 
-  /** The worker thread ends with this process: wait until it has sent what it has to. */
+  /**
+   * The worker thread ends with this process, so wait until its client is closed. Sending the releases is not enough: a server that
+   * fails to write an earlier reply drops the requests that it has not read.
+   */
   closeNow() {
-    this.#isClosed = true;
-    this.#post('closeNow');
+    this.close();
     Atomics.wait(this.#ended, 0, 0, END_MS);
   }
 }

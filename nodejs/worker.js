@@ -42,7 +42,16 @@ function report(id, event, why, answer) {
     port.postMessage(['lease', id, { until: 0, token: undefined, fence: 0, permit: -1, ending: client.ending(id) }]);
   }
   port.postMessage(['event', id, event, why, answer]);
-  if (event === 'closed' || event === 'broken') port.close();
+  if (event === 'closed' || event === 'broken') end();
+}
+
+/** Wakes a program that waits to exit. TLS sends once in each turn of the loop, so the last requests may need another one. */
+function end() {
+  port.close();
+  setImmediate(() => {
+    Atomics.store(ended, 0, 1);
+    Atomics.notify(ended, 0);
+  });
 }
 
 function look(id) {
@@ -94,14 +103,6 @@ const commands = {
     process.env = environment; // A thread has a copy, and the program may have changed its own.
     client.setNodes(id, servers);
   },
-  // What was sent last has left after another turn of the loop: TLS sends once in each.
-  closeNow: () => setImmediate(() => {
-    client.closeNow();
-    setImmediate(() => {
-      Atomics.store(ended, 0, 1);
-      Atomics.notify(ended, 0);
-    });
-  }),
 };
 
 port.on('message', ([name, ...values]) => {

@@ -5,7 +5,7 @@ const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const path = require('node:path');
 const { before, describe, it } = require('node:test');
-const { count, javascript, place, startServers, until } = require('./support.js');
+const { count, javascript, place, sleep, startServers, until } = require('./support.js');
 
 const certificates = path.join(place, 'certificates');
 const fileOf = (name) => path.join(certificates, name);
@@ -40,7 +40,7 @@ for (const worker of [false, true]) {
         const name = `end ${i} ${worker}`;
         const ended = await javascript(`
           const [tlsCaFile, ...servers] = words;
-          const client = new Redlock(servers, { tlsCaFile, worker: ${worker} });
+          const client = new Redlock(servers, { tlsCaFile, worker: ${worker}, nodeTimeout: 2000 });
           const lock = await client.acquire('${name}', { ttl: 60000 });
           ${end};`, words).end();
         assert.equal(ended.status, status, ended.complained);
@@ -51,3 +51,45 @@ for (const worker of [false, true]) {
     }
   });
 }
+
+/** A program that holds a lock, and exits after its frozen servers have got several requests. */
+async function exitWhileFrozen(t, name) {
+  const program = javascript(`
+    const [tlsCaFile, ...servers] = words;
+    const client = new Redlock(servers, { tlsCaFile, worker: true, nodeTimeout: 2000 });
+    await client.acquire('${name}', { ttl: 60000 });
+    process.once('SIGUSR2', async () => {
+      for (let i = 0; i < 5; i++) {
+        client.peek('other').catch(() => {});
+        await new Promise((resolve) => setTimeout(resolve, 10));
+      }
+      console.log('exiting');
+      process.exit();
+    });
+    console.log('held');`, words);
+  await program.says('held');
+  t.after(thaw);
+  for (const server of servers) server.freeze();
+  program.child.kill('SIGUSR2');
+  await program.says('exiting');
+  return program;
+}
+
+function thaw() {
+  for (const server of servers) server.thaw();
+}
+
+describe('with the client in a thread, an exit', () => {
+  it('releases locks on servers that are behind with their requests', async (t) => {
+    const program = await exitWhileFrozen(t, 'behind');
+    await sleep(100);
+    thaw();
+    assert.equal((await program.end()).status, 0);
+    await until(async () => await count(servers, 'behind') === 0);
+  });
+
+  it('does not hang if the servers do', { timeout: 30000 }, async (t) => {
+    const program = await exitWhileFrozen(t, 'hung');
+    assert.equal((await program.end()).status, 0);
+  });
+});
