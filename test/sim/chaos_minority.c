@@ -222,6 +222,16 @@ static void mend_minority(void)
 
 /* ---- The others are a majority --------------------------------------------------------------- */
 
+static uint32_t working_nodes(void)
+{
+	uint32_t nodes = UINT32_MAX;
+
+	for (unsigned i = 0; i < minority.count; i++) {
+		nodes &= ~(UINT32_C(1) << minority.nodes[i].node);
+	}
+	return nodes;
+}
+
 static void acquire_each(void)
 {
 	unsigned i;
@@ -234,6 +244,9 @@ static void acquire_each(void)
 			continue;
 		}
 		status = sim_acquired(lock, SOON_MS + 2 * chaos_spread_ms());
+		if (status != 0 && chaos_no_fence_fits(lock, working_nodes())) {
+			continue;
+		}
 		sim_fail_if(status != 0, "client %u cannot have %s soon: %s, while %s",
 			    lock->client->index, lock->resource, redlock_strerror(status),
 			    minority.text);

@@ -25,6 +25,40 @@ uint64_t chaos_spread_ms(void)
 	return (most_us - least_us) / 1000;
 }
 
+/* The set of nodes whose clocks are within delta of the token @fence. */
+static uint32_t nodes_near(uint64_t fence)
+{
+	uint32_t nodes = 0;
+
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		uint64_t clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
+
+		if (clock_us < fence + RLK_FENCE_DELTA_US &&
+		    fence <= clock_us + RLK_FENCE_DELTA_US) {
+			nodes |= UINT32_C(1) << i;
+		}
+	}
+	return nodes;
+}
+
+bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working)
+{
+	struct rlk_lists lists = sim_servers_of(lock->client, &lock->client->cluster.given);
+
+	if (!lock->core->config.fence || 1000 * chaos_spread_ms() < 2 * RLK_FENCE_DELTA_US) {
+		return false;
+	}
+	/* If any token suits a quorum, so does the ceiling of its slowest node. */
+	for (unsigned i = 0; i < sim->node_count; i++) {
+		uint64_t clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
+
+		if (rlk_lists_agree(&lists, working & nodes_near(clock_us + RLK_FENCE_DELTA_US))) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /* ---- Waiting clients are served -------------------------------------------------------------- */
 
 /* Of another process, which is there. */
@@ -202,6 +236,9 @@ static void check_alive(void)
 		struct sim_lock *lock = chaos->slots[i].lock;
 		status =
 			sim_acquired(lock, (chaos->groups ? 30000 : 10000) + 2 * chaos_spread_ms());
+		if (status != 0 && chaos_no_fence_fits(lock, UINT32_MAX)) {
+			continue;
+		}
 		sim_fail_if(status != 0, "client %u cannot have %s: %s", lock->client->index,
 			    lock->resource, redlock_strerror(status));
 		/* One that may only be held for a moment can be over by now. */
