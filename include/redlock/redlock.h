@@ -1760,7 +1760,9 @@ struct redlock_lock_options {
 	 * not count as another owner, and for a lock on several resources only the first resource
 	 * is considered. Identifying the owner requires permission to run scripts on the nodes. If
 	 * the lock is refused and the owner cannot be read, it also fails with REDLOCK_ENOQUORUM,
-	 * and the report has the errors of the nodes. Default: false. */
+	 * and the report has the errors of the nodes. A client that is cut off from the nodes can
+	 * miss another owner's lease, so the winner should hold the lock for longer than the others
+	 * wait. Default: false. */
 	bool unless_held;
 	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
 	 * this for a lease that another process will take over. That process sets both this option

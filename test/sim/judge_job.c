@@ -6,6 +6,7 @@
  *   3. If it runs nowhere, some machine has reported an error or crashed. */
 #include <string.h>
 
+#include "core/survey.h"
 #include "core/validity.h"
 #include "job.h"
 #include "judge.h"
@@ -95,6 +96,16 @@ static bool is_key_of(const struct sim_contender *runner, const struct rlk_answe
 	       memcmp(attempt->token, answer->text, answer->text_len) == 0;
 }
 
+/* A look that began before the lease may have read the other nodes before they had its keys, and
+ * then shows no more than a failed attempt would. */
+static bool predates_lease(const struct sim_client *client, const struct rlk_request *request,
+			   const struct sim_contender *runner)
+{
+	const struct rlk_survey *look = (const struct rlk_survey *)request->asker;
+
+	return look->start_us < sim_clock_at(&client->clock, runner->lock->leases[0].since_us);
+}
+
 static void note_shown(struct sim_contender *contender, const struct sim_contender *runner)
 {
 	/* A later lease has another token. */
@@ -125,8 +136,11 @@ void sim_job_answered(const struct sim_conn *conn, const struct sim_message *mes
 				continue;
 			}
 			for (j = 0; j < SIM_CONTENDERS_MAX; j++) {
-				if (is_key_of(&job->contenders[j], &message->answer)) {
-					note_shown(contender, &job->contenders[j]);
+				const struct sim_contender *runner = &job->contenders[j];
+
+				if (is_key_of(runner, &message->answer) &&
+				    !predates_lease(conn->client, message->request, runner)) {
+					note_shown(contender, runner);
 				}
 			}
 		}
