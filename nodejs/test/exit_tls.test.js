@@ -40,7 +40,7 @@ for (const worker of [false, true]) {
         const name = `end ${i} ${worker}`;
         const ended = await javascript(`
           const [tlsCaFile, ...servers] = words;
-          const client = new Redlock(servers, { tlsCaFile, worker: ${worker}, nodeTimeout: 2000 });
+          const client = new Redlock(servers, { tlsCaFile, worker: ${worker} });
           const lock = await client.acquire('${name}', { ttl: 60000 });
           ${end};`, words).end();
         assert.equal(ended.status, status, ended.complained);
