@@ -241,7 +241,7 @@ void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 /* How far the clocks of the nodes are apart. */
 uint64_t chaos_spread_ms(void);
 /* True if @lock is fenced, and the clocks have drifted so far apart that no token suits a quorum of
- * the nodes in the set @working. An acquire may fail then. */
+ * the nodes in the set @working. An acquire may fail with REDLOCK_ENOQUORUM then. */
 bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working);
 /* No client keeps a lock: each waiting client has had its turn soon. */
 void chaos_serve(const char *though);

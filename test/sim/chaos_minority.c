@@ -244,7 +244,7 @@ static void acquire_each(void)
 			continue;
 		}
 		status = sim_acquired(lock, SOON_MS + 2 * chaos_spread_ms());
-		if (status != 0 && chaos_no_fence_fits(lock, working_nodes())) {
+		if (status == REDLOCK_ENOQUORUM && chaos_no_fence_fits(lock, working_nodes())) {
 			continue;
 		}
 		sim_fail_if(status != 0, "client %u cannot have %s soon: %s, while %s",

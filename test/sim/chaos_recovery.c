@@ -10,6 +10,11 @@ static unsigned server_at(unsigned place)
 	return use->group != NULL ? sim_group_master(use->group, use->slot)->index : place;
 }
 
+static uint64_t node_clock_us(unsigned place)
+{
+	return sim_clock_read(&sim->servers[server_at(place)].clock);
+}
+
 /* How far the nodes' clocks are apart. One whose clock is behind refuses for as long as that a
  * fencing token which is just not too far ahead for another. */
 uint64_t chaos_spread_ms(void)
@@ -18,7 +23,7 @@ uint64_t chaos_spread_ms(void)
 	unsigned i;
 
 	for (i = 0; i < sim->node_count; i++) {
-		clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
+		clock_us = node_clock_us(i);
 		least_us = clock_us < least_us ? clock_us : least_us;
 		most_us = clock_us > most_us ? clock_us : most_us;
 	}
@@ -31,7 +36,7 @@ static uint32_t nodes_near(uint64_t fence)
 	uint32_t nodes = 0;
 
 	for (unsigned i = 0; i < sim->node_count; i++) {
-		uint64_t clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
+		uint64_t clock_us = node_clock_us(i);
 
 		if (clock_us < fence + RLK_FENCE_DELTA_US &&
 		    fence <= clock_us + RLK_FENCE_DELTA_US) {
@@ -50,7 +55,7 @@ bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working)
 	}
 	/* If any token suits a quorum, so does the ceiling of its slowest node. */
 	for (unsigned i = 0; i < sim->node_count; i++) {
-		uint64_t clock_us = sim_clock_read(&sim->servers[server_at(i)].clock);
+		uint64_t clock_us = node_clock_us(i);
 
 		if (rlk_lists_agree(&lists, working & nodes_near(clock_us + RLK_FENCE_DELTA_US))) {
 			return false;
@@ -236,7 +241,7 @@ static void check_alive(void)
 		struct sim_lock *lock = chaos->slots[i].lock;
 		status =
 			sim_acquired(lock, (chaos->groups ? 30000 : 10000) + 2 * chaos_spread_ms());
-		if (status != 0 && chaos_no_fence_fits(lock, UINT32_MAX)) {
+		if (status == REDLOCK_ENOQUORUM && chaos_no_fence_fits(lock, UINT32_MAX)) {
 			continue;
 		}
 		sim_fail_if(status != 0, "client %u cannot have %s: %s", lock->client->index,

@@ -51,6 +51,15 @@ test('groups', test_sim_chaos,
   suite: 'sim',
   timeout: 180)
 
+# Schedules that reach a documented limit, which the checks must accept. They are too rare for the
+# runs above. A change in how schedules are generated can make these seeds ordinary ones.
+foreach limit, seed : {
+  'clocks too far apart for fencing': '694682953',
+  'a machine cut off during a job': '695263221',
+}
+  test(limit, test_sim_chaos, args: ['--seed', seed, '--seeds', '1'], suite: 'sim', timeout: 180)
+endforeach
+
 # This is not a scene, because mutants run the scenes without invariants: see mutant_builder.py.
 test('broken invariants', executable('test_sim_invariants', 'test_invariants.c',
     dependencies: sim_dep, override_options: unoptimized),

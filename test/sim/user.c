@@ -285,9 +285,9 @@ uint64_t sim_fence(const struct sim_lock *lock)
 
 /* ---- As if they blocked ---------------------------------------------------------------------- */
 
-int sim_heard(struct sim_lock *lock, enum rlk_event news)
+static int heard_within(struct sim_lock *lock, enum rlk_event news, uint64_t within_us)
 {
-	uint64_t limit_us = sim->now_us + LIMIT_US;
+	uint64_t limit_us = sim->now_us + within_us;
 	unsigned before = lock->told[news];
 
 	while (lock->told[news] == before && sim->now_us < limit_us && sim_step()) {
@@ -295,10 +295,18 @@ int sim_heard(struct sim_lock *lock, enum rlk_event news)
 	return lock->told[news] == before ? -100 : lock->status[news];
 }
 
+int sim_heard(struct sim_lock *lock, enum rlk_event news)
+{
+	return heard_within(lock, news, LIMIT_US);
+}
+
 int sim_acquired(struct sim_lock *lock, uint64_t wait_ms)
 {
+	/* Twice the wait, because the client's clock may be slow. */
+	uint64_t wait_us = wait_ms == REDLOCK_WAIT_FOREVER ? 0 : 2000 * wait_ms;
 	int status = sim_acquire(lock, wait_ms);
-	return status != 0 ? status : sim_heard(lock, RLK_ACQUIRED);
+
+	return status != 0 ? status : heard_within(lock, RLK_ACQUIRED, wait_us + LIMIT_US);
 }
 
 int sim_extended(struct sim_lock *lock)
