@@ -188,6 +188,20 @@ RIG_TEST(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung)
 	finish(&waiter);
 }
 
+RIG_TEST(a_waiter_hears_of_nodes_that_timed_out_while_its_loop_was_busy, rig_3_hung)
+{
+	struct waiter waiter;
+
+	start_hearing(&waiter, rig.client);
+	loop_run_ms(&rig.loop, 100);
+	uv_sleep(rig.options.node_timeout_ms);
+	hear_again();
+	expect_to_hear("", REDLOCK_VOTE_TIMED_OUT);
+	rig_go_on(2);
+	expect_won(&waiter);
+	finish(&waiter);
+}
+
 static void rig_1_guarded(void)
 {
 	rig_open(1, NULL);

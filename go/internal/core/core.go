@@ -14578,44 +14578,50 @@ func (m *Module) _on_wait_timer(v0 int32, v1 int64) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
+	mem := m.memory
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(v0))+32))
+		t1 := int32(load32(mem, uint64(uint32(v0))+32))
 		v3 = t1
-		t2 := int32(m.memory[uint32(v3+i32(88))])
+		t2 := int32(mem[uint32(v3+i32(88))])
 		if t2&i32(1) != 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint32(v3)))
+		t3 := int32(load32(mem, uint32(v3)))
 		v4 = t3 + i32(376)
 		{
-			t4 := m._why_it_waits(v3+i32(80), v1)
-			v5 = t4
+			t4 := int64(load64(mem, uint64(uint32(v0))+16))
+			t5 := m._why_it_waits(v3+i32(80), t4)
+			mem = m.memory
+			v5 = t5
 			if v5 != 0 {
 				goto l1
 			}
-			t5 := v4
-			t6 := v0
+			t6 := v4
+			t7 := v0
 			v6 = v1 + i64(20000)
-			p7 := v6
+			p8 := v6
 			if uint64(v6) < uint64(v1) {
-				p7 = i64(-1)
+				p8 = i64(-1)
 			}
-			m._rlk_timer_set(t5, t6, p7)
+			m._rlk_timer_set(t6, t7, p8)
+			mem = m.memory
 			goto l0
 		}
 	l1:
-		t8 := v4
-		t9 := v0
+		t9 := v4
+		t10 := v0
 		v6 = v1 + i64(1000000)
-		p10 := v6
+		p11 := v6
 		if uint64(v6) < uint64(v1) {
-			p10 = i64(-1)
+			p11 = i64(-1)
 		}
-		m._rlk_timer_set(t8, t9, p10)
+		m._rlk_timer_set(t9, t10, p11)
+		mem = m.memory
 		m._report_wait(v3, v5, v2)
-		t11 := int32(load32(m.memory, uint32(v3+i32(64))))
-		t12 := int32(load32(m.memory, uint32(v0+i32(36))))
-		m.t0[uint(t12)].(func(int32, int32, int32, int32))(v3, v5, v2, t11)
+		mem = m.memory
+		t12 := int32(load32(mem, uint32(v3+i32(64))))
+		t13 := int32(load32(mem, uint32(v0+i32(36))))
+		m.t0[uint(t13)].(func(int32, int32, int32, int32))(v3, v5, v2, t12)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(112)
