@@ -168,15 +168,20 @@ static const struct {
 
 static void expect_named(const struct outcome *outcome, const char *right)
 {
-	char words[64];
+	static const char no_scripts[] = "no scripts: ";
 	size_t named = 0;
 
-	(void)snprintf(words, sizeof words, "lacks the permission %s", right);
 	for (size_t i = 0; i < 3; i++) {
 		const char *error = outcome->errors[i];
 
 		if (!error[0]) {
 			continue; /* The others had settled it. */
+		}
+		/* The client logs in again if EVAL is refused, and may have excluded this node
+		 * before the others answer. */
+		if (strcmp(right, "+eval") == 0 &&
+		    strncmp(error, no_scripts, strlen(no_scripts)) == 0) {
+			error += strlen(no_scripts);
 		}
 		ck_assert_msg(strncmp(error, "lacks the permission ", 21) == 0 &&
 				      strstr(error, right),
