@@ -175,26 +175,15 @@ static void rig_3_hung(void)
 	server_stop(&rig.servers.at[1]);
 }
 
-RIG_TEST(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung)
+RIG_TESTS(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung, 0, 2)
 {
 	struct waiter waiter;
 
 	start_hearing(&waiter, rig.client);
-	hear_again();
-	expect_to_hear("", REDLOCK_VOTE_TIMED_OUT);
-	server_continue(&rig.servers.at[0]);
-	server_continue(&rig.servers.at[1]);
-	expect_won(&waiter);
-	finish(&waiter);
-}
-
-RIG_TEST(a_waiter_hears_of_nodes_that_timed_out_while_its_loop_was_busy, rig_3_hung)
-{
-	struct waiter waiter;
-
-	start_hearing(&waiter, rig.client);
-	loop_run_ms(&rig.loop, 100);
-	uv_sleep(rig.options.node_timeout_ms);
+	if (_i == 1) { /* The loop is busy when the nodes time out. */
+		loop_run_ms(&rig.loop, 100);
+		uv_sleep(rig.options.node_timeout_ms);
+	}
 	hear_again();
 	expect_to_hear("", REDLOCK_VOTE_TIMED_OUT);
 	rig_go_on(2);
