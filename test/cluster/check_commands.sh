@@ -9,10 +9,7 @@
 # Compose created the containers.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-. tools/dev/common.sh
-. tools/dev/apt.sh
-. tools/test/compose.sh
-. tools/package/debian.sh
+. tools/dev/load.sh
 
 version=${1:-}
 compose_take_turn
