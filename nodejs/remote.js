@@ -8,7 +8,9 @@ const { askFor } = require('./credentials.js');
 const { isDenied } = require('./paths.js');
 const { checkEntry } = require('./stack.js');
 
-const END_MS = 500;
+// The longest that an exit waits for the worker thread. The library limits the wait for the servers, but with many locks or on a busy
+// machine, the thread can need seconds to send the releases.
+const END_MS = 5000;
 const BUNDLED = 'option worker: a worker thread cannot start from a bundle: mark the package libredlock as external in your bundler, ' +
   'and deploy it in node_modules';
 const NO_WORKERS = 'option worker: the permission model of Node.js denies worker threads: allow them with --allow-worker';

@@ -64,6 +64,27 @@ describe('locks are released at once', { concurrency: true }, () => {
   });
 });
 
+it('an exit waits for a worker thread that is behind with its work', async () => {
+  // Once stalls[0] is set, the thread takes a second for each message, as on a busy machine.
+  await play(`
+    const threads = require('node:worker_threads');
+    const stalls = new Int32Array(new SharedArrayBuffer(4));
+    threads.Worker = class extends threads.Worker {
+      constructor(file, options) {
+        super(\`
+          const { port, stalls, file } = require('node:worker_threads').workerData;
+          port.on('message', () => Atomics.wait(stalls, 0, 1, 1000));
+          require(file);\`,
+          { ...options, eval: true, workerData: { ...options.workerData, stalls, file } });
+      }
+    };
+    const slow = new Redlock({ ...${PATIENT}, worker: true });
+    await slow.acquire('behind', ${LONG});
+    stalls[0] = 1;
+    process.exit();`);
+  await isFree('behind');
+});
+
 describe('servers that hang do not keep a program from its end', () => {
   for (const hung of [1, 3]) {
     it(`${hung} of 3`, async (t) => {
