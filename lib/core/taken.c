@@ -20,7 +20,8 @@
  *
  * While nodes are down, the keys of several owners may each form a quorum. The lock records the age
  * of all these *candidates* and chooses the oldest as its rival, because a series of short attempts
- * could otherwise hide a lease until it expires.
+ * could otherwise hide a lease until it expires. For the same reason, it remembers if another
+ * candidate outlasts an attempt while the rival's own nodes cannot be read.
  *
  * Keys on a quorum prove an attempt, not a win, because the replies may have arrived too late. A
  * failed attempt is normally released within a node timeout, but a release can be delayed
@@ -268,6 +269,15 @@ static void choose_rival(struct rlk_taken *taken, const struct rlk_taken_look *l
 	}
 }
 
+/* Has the oldest candidate in this look outlasted an attempt? The rival stays as it is. */
+static bool has_lasting_candidate(const struct rlk_taken *taken, const struct rlk_taken_look *look)
+{
+	struct rlk_taken copy = *taken;
+
+	choose_rival(&copy, look);
+	return copy.rival.key.held && copy.rival.outlasted_attempt;
+}
+
 /* Updates the rival, which this look has found again on @node. Returns true if it has won. */
 static bool confirm_rival(struct rlk_taken *taken, const struct rlk_taken_look *look, unsigned node)
 {
@@ -328,10 +338,14 @@ static enum verdict follow_rival(struct rlk_taken *taken, const struct rlk_taken
 	}
 	if ((rival->nodes & rlk_holder_witnesses(&look->survey)) == 0 &&
 	    rlk_holder_may_hold(&look->survey, 0)) {
+		rival->hides_lease |= has_lasting_candidate(taken, look);
 		rival->voters = 0;
 		return VERDICT_BLIND;
 	}
 	if (rival->outlasted_attempt || may_have_missed_lease(look, rival->asked_us)) {
+		return VERDICT_MAY_HAVE_HELD;
+	}
+	if (rival->hides_lease && !has_lasting_candidate(taken, look)) {
 		return VERDICT_MAY_HAVE_HELD;
 	}
 	return seek_rival(taken, look);

@@ -13,6 +13,7 @@ struct rlk_rival {
 	uint64_t asked_us;	/* When the look began that first found it... */
 	uint64_t seen_us;	/* ...and when that look ended. */
 	bool outlasted_attempt; /* Its keys have existed for longer than a failed attempt. */
+	bool hides_lease;	/* So have another owner's, while this one's could not be read. */
 };
 
 /* A key on one node that may be part of a lease. */

@@ -132,6 +132,42 @@ TEST(a_possible_lease_is_not_hidden_by_a_series_of_attempts)
 	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
 }
 
+/* Node 2 is down. Bob finds an attempt's key on node 1, which then hangs. Meanwhile another owner
+ * has the key on node 0, for much longer than an attempt would. */
+static struct sim_lock *waits_for_an_unreadable_rival(uint64_t winner_ms)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(1, 2, 300);
+	scene_stop(2, 3, SIM_KEEPS_ALL);
+	lock = unless_held(bob);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(100 * MS);
+	sim_pause(1);
+	sim_plant(0, JOB, "the winner", winner_ms);
+	sim_run(3 * S);
+	return lock;
+}
+
+TEST(a_possible_lease_is_not_hidden_by_a_rival_that_cannot_be_read)
+{
+	struct sim_lock *lock = waits_for_an_unreadable_rival(2800);
+
+	sim_resume(1);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
+}
+
+TEST(a_job_is_skipped_for_a_lease_that_began_behind_an_unreadable_rival)
+{
+	struct sim_lock *lock = waits_for_an_unreadable_rival(10000);
+
+	sim_plant(1, JOB, "the winner", 7000);
+	sim_resume(1);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
+}
+
 /* The key is visible only briefly before the node is replaced, and again after its repair. */
 TEST(a_possible_lease_keeps_its_age_while_a_node_has_lost_its_key)
 {
