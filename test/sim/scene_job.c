@@ -134,7 +134,7 @@ TEST(a_possible_lease_is_not_hidden_by_a_series_of_attempts)
 
 /* Node 2 is down. Bob finds an attempt's key on node 1, which then hangs. Meanwhile another owner
  * has the key on node 0, for much longer than an attempt would. */
-static struct sim_lock *waits_for_an_unreadable_rival(uint64_t winner_ms)
+static struct sim_lock *waits_for_an_unreadable_rival(uint32_t winner_ms)
 {
 	struct sim_lock *lock;
 
