@@ -215,26 +215,23 @@ static bool has_withdrawn(const struct rlk_taken *taken)
 /* ---- The decision ---------------------------------------------------------------------------- */
 
 /* Returns the time by which the rival's keys should be released if its attempt has failed. */
-static uint64_t attempt_timeout_us(const struct rlk_taken *taken)
+static uint64_t attempt_timeout_us(const struct rlk_rival *rival, const struct rlk_config *config)
 {
-	return rlk_later(taken->rival.seen_us,
-			 rlk_us(taken->lock->cluster->config.node_timeout_ms));
+	return rlk_later(rival->seen_us, rlk_us(config->node_timeout_ms));
 }
 
 /* An attempt with early votes needs every node, and waits for one that is connecting, even if the
  * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
  * is then waiting for the same node. */
-static bool may_have_early_votes(const struct rlk_taken *taken)
+static bool may_have_early_votes(const struct rlk_rival *rival, const struct rlk_cluster *cluster)
 {
-	const struct rlk_cluster *cluster = taken->lock->cluster;
-	uint64_t began_us =
-		rlk_until(taken->rival.asked_us, rlk_us(cluster->config.connect_timeout_ms));
+	uint64_t began_us = rlk_until(rival->asked_us, rlk_us(cluster->config.connect_timeout_ms));
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
 
-		if (((taken->rival.nodes >> i & 1) != 0 && rlk_node_guarded(node, began_us)) ||
+		if (((rival->nodes >> i & 1) != 0 && rlk_node_guarded(node, began_us)) ||
 		    (node->state == RLK_CONNECTING && node->counts.ups == 0)) {
 			return true;
 		}
@@ -242,40 +239,48 @@ static bool may_have_early_votes(const struct rlk_taken *taken)
 	return false;
 }
 
-static bool has_outlasted_attempt(const struct rlk_taken *taken, const struct rlk_taken_look *look)
+static bool has_outlasted_attempt(const struct rlk_rival *rival, const struct rlk_survey *survey)
 {
-	const struct rlk_config *config = &look->survey.cluster->config;
-	uint64_t connect_us = may_have_early_votes(taken) ? rlk_us(config->connect_timeout_ms) : 0;
+	const struct rlk_config *config = &survey->cluster->config;
+	bool is_early = may_have_early_votes(rival, survey->cluster);
+	uint64_t connect_us = is_early ? rlk_us(config->connect_timeout_ms) : 0;
 
-	return look->survey.start_us >= rlk_later(attempt_timeout_us(taken), connect_us);
+	return survey->start_us >= rlk_later(attempt_timeout_us(rival, config), connect_us);
+}
+
+/* Describe the candidate that this look has found on @node as a rival. */
+static struct rlk_rival rival_on(const struct rlk_taken_look *look, unsigned node)
+{
+	const struct rlk_survey *survey = &look->survey;
+	struct rlk_rival rival = {
+		.key = survey->findings[node],
+		.nodes = rlk_holder_nodes(survey, node),
+		.voters = find_voters(survey, node),
+		.asked_us = look->taken->candidates[node].asked_us,
+		.seen_us = look->taken->candidates[node].seen_us,
+	};
+
+	rival.outlasted_attempt = has_outlasted_attempt(&rival, survey);
+	return rival;
 }
 
 static void choose_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
-	const struct rlk_survey *survey = &look->survey;
 	unsigned node = find_rival(look, NULL);
 
 	taken->rival.key.held = false;
 	if (node != RLK_NODES_MAX) {
-		taken->rival = (struct rlk_rival){
-			.key = survey->findings[node],
-			.nodes = rlk_holder_nodes(survey, node),
-			.voters = find_voters(survey, node),
-			.asked_us = taken->candidates[node].asked_us,
-			.seen_us = taken->candidates[node].seen_us,
-		};
-		taken->rival.outlasted_attempt = has_outlasted_attempt(taken, look);
+		taken->rival = rival_on(look, node);
 		taken->pause_us = LOOK_MIN_US;
 	}
 }
 
-/* Has the oldest candidate in this look outlasted an attempt? The rival stays as it is. */
-static bool has_lasting_candidate(const struct rlk_taken *taken, const struct rlk_taken_look *look)
+/* Has the oldest candidate in this look outlasted an attempt? */
+static bool has_lasting_candidate(const struct rlk_taken_look *look)
 {
-	struct rlk_taken copy = *taken;
+	unsigned node = find_rival(look, NULL);
 
-	choose_rival(&copy, look);
-	return copy.rival.key.held && copy.rival.outlasted_attempt;
+	return node != RLK_NODES_MAX && rival_on(look, node).outlasted_attempt;
 }
 
 /* Updates the rival, which this look has found again on @node. Returns true if it has won. */
@@ -290,8 +295,8 @@ static bool confirm_rival(struct rlk_taken *taken, const struct rlk_taken_look *
 
 	rival->nodes = rlk_holder_nodes(&look->survey, node);
 	rival->voters = find_voters(&look->survey, node);
-	rival->outlasted_attempt |= has_outlasted_attempt(taken, look);
-	return look->survey.start_us >= attempt_timeout_us(taken) &&
+	rival->outlasted_attempt |= has_outlasted_attempt(rival, &look->survey);
+	return look->survey.start_us >= attempt_timeout_us(rival, config) &&
 	       (look->has_withdrawn || has_won) && is_quorum(look, before & rival->voters);
 }
 
@@ -338,14 +343,14 @@ static enum verdict follow_rival(struct rlk_taken *taken, const struct rlk_taken
 	}
 	if ((rival->nodes & rlk_holder_witnesses(&look->survey)) == 0 &&
 	    rlk_holder_may_hold(&look->survey, 0)) {
-		rival->hides_lease |= has_lasting_candidate(taken, look);
+		rival->hides_lease |= has_lasting_candidate(look);
 		rival->voters = 0;
 		return VERDICT_BLIND;
 	}
 	if (rival->outlasted_attempt || may_have_missed_lease(look, rival->asked_us)) {
 		return VERDICT_MAY_HAVE_HELD;
 	}
-	if (rival->hides_lease && !has_lasting_candidate(taken, look)) {
+	if (rival->hides_lease && !has_lasting_candidate(look)) {
 		return VERDICT_MAY_HAVE_HELD;
 	}
 	return seek_rival(taken, look);
@@ -439,10 +444,10 @@ static void schedule_look(struct rlk_taken *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
 	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, taken->pause_us);
+	uint64_t timeout_us = attempt_timeout_us(&taken->rival, &cluster->config);
 
-	if (taken->rival.key.held && now_us < attempt_timeout_us(taken) &&
-	    attempt_timeout_us(taken) < at_us) {
-		at_us = attempt_timeout_us(taken);
+	if (taken->rival.key.held && now_us < timeout_us && timeout_us < at_us) {
+		at_us = timeout_us;
 	}
 	taken->pause_us = 2 * taken->pause_us < LOOK_MAX_US ? 2 * taken->pause_us : LOOK_MAX_US;
 	rlk_timer_set(&cluster->timers, &taken->timer, at_us);

@@ -13,7 +13,9 @@ struct rlk_rival {
 	uint64_t asked_us;	/* When the look began that first found it... */
 	uint64_t seen_us;	/* ...and when that look ended. */
 	bool outlasted_attempt; /* Its keys have existed for longer than a failed attempt. */
-	bool hides_lease;	/* So have another owner's, while this one's could not be read. */
+	/* While this rival's nodes could not be read, the keys of another owner lasted longer than
+	 * a failed attempt. That owner may have run the job. */
+	bool hides_lease;
 };
 
 /* A key on one node that may be part of a lease. */
