@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 191)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn469, m.fn471, m.fn474, m.fn475, m.fn477, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn559, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn701, m.fn702, m._on_pong, m.fn703, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn721, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn758, m.fn759, m.fn764, m._on_checked, m._on_enrolled, m.fn802, m.fn803, m._on_greeted, m._on_subscribed, m.fn809, m.fn804, m._on_unasked, m.fn853, m.fn854, m._on_retry, m._on_long_reply, m.fn857, m.fn855, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn927, m.fn929, m._on_changed, m._on_peeked, m.fn943, m.fn944, m.fn945, m.fn947, m.fn948, m.fn949, m._strcmp, m.fn1006, m.fn1037, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn131, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._heard_remaining, m._describe, m._heard, fn260, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn327, m._on_alarm, m._on_widen, m._on_answer, m._on_admission_alarm, m.fn469, m.fn471, m.fn474, m.fn475, m.fn477, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn560, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m._on_reply, m._on_next, m.fn702, m.fn703, m._on_pong, m.fn704, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn722, m._on_refreshed, m._on_term, m._on_incarnation, m._on_time, m._on_lives, m._on_written, m.fn759, m.fn760, m.fn765, m._on_checked, m._on_enrolled, m.fn803, m.fn804, m._on_greeted, m._on_subscribed, m.fn810, m.fn805, m._on_unasked, m.fn854, m.fn855, m._on_retry, m._on_long_reply, m.fn858, m.fn856, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn928, m.fn930, m._on_changed, m._on_peeked, m.fn944, m.fn945, m.fn946, m.fn948, m.fn949, m.fn950, m._strcmp, m.fn1007, m.fn1038, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -48158,947 +48158,933 @@ func (m *Module) _free_look(v0 int32) {
 	m.t0[uint(t3)].(func(int32, int32))(t1, v0+i32(-24))
 }
 func (m *Module) _on_survey_done(v0, v1 int32) {
-	var v2, v3, v4, v5, v6 int32
-	var v7, v8 int64
-	var v9, v10, v11, v12, v13, v14, v15, v16 int32
-	var v17 int64
-	var v18, v19 int32
-	var v20, v21 int64
-	var v22 int32
-	var v23, v24 int64
-	var v25 int32
-	var v26 int64
-	var v27, v28 int32
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(1440)
-	m.___stack_pointer = v2
+	var v2, v3, v4, v5 int32
+	var v6, v7 int64
+	var v8, v9, v10, v11, v12, v13, v14, v15 int32
+	var v16 int64
+	var v17, v18 int32
+	var v19, v20 int64
+	var v21 int32
+	var v22, v23 int64
+	var v24 int32
+	var v25 int64
+	var v26, v27 int32
 	mem := m.memory
 	{
-		v3 = v0 + i32(-24)
-		t1 := int32(load32(mem, uint32(v3)))
-		v4 = t1
-		if v4 == 0 {
-			goto l0
+		v2 = v0 + i32(-24)
+		t0 := int32(load32(mem, uint32(v2)))
+		v3 = t0
+		if v3 == 0 {
+			return
 		}
 		{
 			if v1 != 0 {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint64(uint32(v4))+32))
-			v1 = t2
-			t3 := int32(mem[uint64(uint32(v1))+220])
-			if uint32((t3+i32(-1))&i32(255)) > uint32(i32(3)) {
+			t1 := int32(load32(mem, uint64(uint32(v3))+32))
+			v1 = t1
+			t2 := int32(mem[uint64(uint32(v1))+220])
+			if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
 				goto l1
 			}
-			v5 = v4 + i32(64)
-			t4 := v5
-			v6 = v3 + i32(80)
-			t5 := int32(mem[uint32(v1+i32(162))])
-			p6 := v6
-			if t5 != 0 {
-				p6 = t4
+			v4 = v3 + i32(64)
+			t3 := v4
+			v5 = v2 + i32(80)
+			t4 := int32(mem[uint32(v1+i32(162))])
+			p5 := v5
+			if t4 != 0 {
+				p5 = t3
 			}
-			t7 := int64(load64(mem, uint32(p6)))
-			v7 = t7
-			t8 := int32(load32(mem, uint64(uint32(v3))+36))
-			v1 = t8
-			t9 := int32(load32(mem, uint64(uint32(v1))+4))
-			t10 := int32(load32(mem, uint32(v1)))
-			t11 := int32(load32(mem, uint32(t10)))
-			t12 := m.t0[uint(t11)].(func(int32) int64)(t9)
+			t6 := int64(load64(mem, uint32(p5)))
+			v6 = t6
+			t7 := int32(load32(mem, uint64(uint32(v2))+36))
+			v1 = t7
+			t8 := int32(load32(mem, uint64(uint32(v1))+4))
+			t9 := int32(load32(mem, uint32(v1)))
+			t10 := int32(load32(mem, uint32(t9)))
+			t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
 			mem = m.memory
-			v8 = t12
-			t13 := int32(load32(mem, uint64(uint32(v4))+404))
-			v1 = t13
-			t14 := int32(load32(mem, uint64(uint32(v4))+400))
-			v9 = t14
-			store64(mem, uint64(uint32(v4))+400, uint64(i64(0)))
-			v10 = v3 + i32(24)
+			v7 = t11
+			t12 := int32(load32(mem, uint64(uint32(v3))+404))
+			v1 = t12
+			t13 := int32(load32(mem, uint64(uint32(v3))+400))
+			v8 = t13
+			store64(mem, uint64(uint32(v3))+400, uint64(i64(0)))
+			v9 = v2 + i32(24)
 			{
 				{
 					{
 						{
 							{
 								{
-									t15 := int32(load32(mem, uint64(uint32(v3))+96))
-									if t15 == 0 {
+									t14 := int32(load32(mem, uint64(uint32(v2))+96))
+									if t14 == 0 {
 										goto l2
 									}
-									v11 = v1 | v9
-									v12 = v4 + i32(424)
-									v13 = v0 + i32(136)
+									v10 = v1 | v8
+									v11 = v3 + i32(424)
+									v12 = v0 + i32(136)
 									v1 = i32(0)
-									v14 = v0
+									v13 = v0
 								l18:
 									{
 										{
 											{
 												{
-													v9 = v3 + v1*i32(288)
-													t16 := int32(mem[uint32(v9+i32(130))])
-													if t16 == 0 {
+													v8 = v2 + v1*i32(288)
+													t15 := int32(mem[uint32(v8+i32(130))])
+													if t15 == 0 {
 														goto l3
 													}
-													t17 := int64(load64(mem, uint32(v9+i32(144))))
-													if t17 < i64(0) {
+													t16 := int64(load64(mem, uint32(v8+i32(144))))
+													if t16 < i64(0) {
 														goto l3
 													}
 													{
-														t18 := int32(load32(mem, uint32(v9+i32(156))))
-														v15 = t18
-														if v15 != i32(14) {
+														t17 := int32(load32(mem, uint32(v8+i32(156))))
+														v14 = t17
+														if v14 != i32(14) {
 															goto l4
 														}
-														t19 := m._memcmp(v9+i32(160), i32(45556), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(45556), i32(14))
 														mem = m.memory
-														if t19 == 0 {
+														if t18 == 0 {
 															goto l3
 														}
 													}
 												l4:
-													t20 := m._is_ours(v3, v1)
+													t19 := m._is_ours(v2, v1)
 													mem = m.memory
+													if t19 != 0 {
+														goto l3
+													}
+													t20 := int32(mem[uint32(v8+i32(134))])
 													if t20 != 0 {
 														goto l3
 													}
-													t21 := int32(mem[uint32(v9+i32(134))])
-													if t21 != 0 {
-														goto l3
-													}
-													t22 := m._rlk_holder_nodes(v10, v1)
+													t21 := m._rlk_holder_nodes(v9, v1)
 													mem = m.memory
-													t23 := m._rlk_holder_may_hold(v10, t22)
+													t22 := m._rlk_holder_may_hold(v9, t21)
 													mem = m.memory
-													if t23 != 0 {
+													if t22 != 0 {
 														goto l5
 													}
 												}
 											l3:
 												{
 													{
-														t24 := int32(mem[uint32(v9+i32(129))])
-														if t24 != 0 {
+														t23 := int32(mem[uint32(v8+i32(129))])
+														if t23 != 0 {
 															goto l6
 														}
-														v9 = i32(1)
+														v8 = i32(1)
 														goto l7
 													}
 												l6:
 													{
-														t25 := int32(mem[uint32(v9+i32(136))])
-														if t25 != 0 {
+														t24 := int32(mem[uint32(v8+i32(136))])
+														if t24 != 0 {
 															goto l8
 														}
-														v9 = i32(0)
+														v8 = i32(0)
 														goto l7
 													}
 												l8:
-													t26 := int32(load32(mem, uint64(uint32(v3))+36))
-													t27 := int32(load32(mem, uint64(uint32(t26))+60))
-													t28 := int64(load64(mem, uint64(uint32(t27+v1*i32(1560)))+56))
-													t29 := int32(load32(mem, uint32(v3)))
-													t30 := int64(load64(mem, uint32(t29+v1<<5+i32(432))))
-													var p31 int32
-													if t28 != t30 {
-														p31 = 1
+													t25 := int32(load32(mem, uint64(uint32(v2))+36))
+													t26 := int32(load32(mem, uint64(uint32(t25))+60))
+													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1560)))+56))
+													t28 := int32(load32(mem, uint32(v2)))
+													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(432))))
+													var p30 int32
+													if t27 != t29 {
+														p30 = 1
 													}
-													v9 = p31
+													v8 = p30
 												}
 											l7:
-												t32 := int32(load32(mem, uint64(uint32(v4))+404))
-												store32(mem, uint64(uint32(v4))+404, uint32(i32_shl(v9, v1)&v11|t32))
+												t31 := int32(load32(mem, uint64(uint32(v3))+404))
+												store32(mem, uint64(uint32(v3))+404, uint32(i32_shl(v8, v1)&v10|t31))
 												goto l9
 											}
 										l5:
-											t33 := int32(load32(mem, uint64(uint32(v3))+36))
+											t32 := int32(load32(mem, uint64(uint32(v2))+36))
+											v15 = t32
+											t33 := int64(load64(mem, uint64(uint32(v15))+280))
 											v16 = t33
-											t34 := int64(load64(mem, uint64(uint32(v16))+280))
-											v17 = t34
 											{
-												p35 := i32(256)
-												if uint32(v15) < uint32(i32(256)) {
-													p35 = v15
+												p34 := i32(256)
+												if uint32(v14) < uint32(i32(256)) {
+													p34 = v14
 												}
-												v9 = p35
-												if v9 == 0 {
+												v8 = p34
+												if v8 == 0 {
 													goto l10
 												}
-												v18 = v9 & i32(3)
-												v15 = i32(0)
-												if uint32(v9+i32(-1)) < uint32(i32(3)) {
+												v17 = v8 & i32(3)
+												v14 = i32(0)
+												if uint32(v8+i32(-1)) < uint32(i32(3)) {
 													goto l11
 												}
-												v19 = v9 & i32(508)
-												v15 = i32(0)
+												v18 = v8 & i32(508)
+												v14 = i32(0)
 											l12:
 												{
-													t36 := v17
-													v9 = v14 + v15
-													t37 := int64(mem[uint32(v9+i32(136))])
-													t38 := int64(mem[uint32(v9+i32(137))])
-													t39 := int64(mem[uint32(v9+i32(138))])
-													t40 := int64(mem[uint32(v9+i32(139))])
-													v17 = ((((t36^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3)^t39)*i64(0x100000001b3) ^ t40) * i64(0x100000001b3)
-													t41 := v19
-													v15 = v15 + i32(4)
-													if t41 != v15 {
+													t35 := v16
+													v8 = v13 + v14
+													t36 := int64(mem[uint32(v8+i32(136))])
+													t37 := int64(mem[uint32(v8+i32(137))])
+													t38 := int64(mem[uint32(v8+i32(138))])
+													t39 := int64(mem[uint32(v8+i32(139))])
+													v16 = ((((t35^t36)*i64(0x100000001b3)^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3) ^ t39) * i64(0x100000001b3)
+													t40 := v18
+													v14 = v14 + i32(4)
+													if t40 != v14 {
 														goto l12
 													}
 												}
 											l11:
-												if v18 == 0 {
+												if v17 == 0 {
 													goto l10
 												}
-												v9 = v13 + v15
+												v8 = v12 + v14
 											l13:
 												{
-													t42 := int64(mem[uint32(v9)])
-													v17 = (v17 ^ t42) * i64(0x100000001b3)
-													v9 = v9 + i32(1)
-													v18 = v18 + i32(-1)
-													if v18 != 0 {
+													t41 := int64(mem[uint32(v8)])
+													v16 = (v16 ^ t41) * i64(0x100000001b3)
+													v8 = v8 + i32(1)
+													v17 = v17 + i32(-1)
+													if v17 != 0 {
 														goto l13
 													}
 												}
 											}
 										l10:
-											v17 = int64(uint64(v17)>>32) ^ v17
-											t43 := int32(load32(mem, uint64(uint32(v16))+60))
-											t44 := int64(load64(mem, uint64(uint32(t43+v1*i32(1560)))+56))
-											v20 = t44
+											v16 = int64(uint64(v16)>>32) ^ v16
+											t42 := int32(load32(mem, uint64(uint32(v15))+60))
+											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1560)))+56))
+											v19 = t43
 											{
-												v16 = i32_shl(i32(1), v1)
-												if v16&v11 == 0 {
+												v15 = i32_shl(i32(1), v1)
+												if v15&v10 == 0 {
 													goto l14
 												}
-												t45 := int64(load64(mem, uint32(v4+v1<<5+i32(408))))
-												if t45 == v17 {
+												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(408))))
+												if t44 == v16 {
 													goto l15
 												}
 											}
 										l14:
-											v9 = v4 + v1<<5
-											store64(mem, uint32(v9+i32(432)), uint64(v20))
-											v18 = v9 + i32(424)
-											store64(mem, uint32(v18), uint64(v8))
-											v19 = v9 + i32(416)
-											store64(mem, uint32(v19), uint64(v7))
-											store64(mem, uint32(v9+i32(408)), uint64(v17))
-											v15 = i32(0)
-											v9 = v12
-											v21 = v8
+											v8 = v3 + v1<<5
+											store64(mem, uint32(v8+i32(432)), uint64(v19))
+											v17 = v8 + i32(424)
+											store64(mem, uint32(v17), uint64(v7))
+											v18 = v8 + i32(416)
+											store64(mem, uint32(v18), uint64(v6))
+											store64(mem, uint32(v8+i32(408)), uint64(v16))
+											v14 = i32(0)
+											v8 = v11
+											v20 = v7
 										l17:
 											{
-												if i32_shr_u(v11, v15)&i32(1) == 0 {
+												if i32_shr_u(v10, v14)&i32(1) == 0 {
 													goto l16
 												}
-												t46 := int64(load64(mem, uint32(v9+i32(-16))))
-												if t46 != v17 {
+												t45 := int64(load64(mem, uint32(v8+i32(-16))))
+												if t45 != v16 {
 													goto l16
 												}
-												t47 := int64(load64(mem, uint32(v9)))
-												v20 = t47
-												if uint64(v20) >= uint64(v21) {
+												t46 := int64(load64(mem, uint32(v8)))
+												v19 = t46
+												if uint64(v19) >= uint64(v20) {
 													goto l16
 												}
-												store64(mem, uint32(v18), uint64(v20))
-												t48 := int64(load64(mem, uint32(v9+i32(-8))))
-												store64(mem, uint32(v19), uint64(t48))
-												v21 = v20
+												store64(mem, uint32(v17), uint64(v19))
+												t47 := int64(load64(mem, uint32(v8+i32(-8))))
+												store64(mem, uint32(v18), uint64(t47))
+												v20 = v19
 											}
 										l16:
-											v9 = v9 + i32(32)
-											v15 = v15 + i32(1)
-											if v15 != i32(32) {
+											v8 = v8 + i32(32)
+											v14 = v14 + i32(1)
+											if v14 != i32(32) {
 												goto l17
 											}
 										l15:
-											t49 := int32(load32(mem, uint64(uint32(v4))+400))
-											store32(mem, uint64(uint32(v4))+400, uint32(t49|v16))
+											t48 := int32(load32(mem, uint64(uint32(v3))+400))
+											store32(mem, uint64(uint32(v3))+400, uint32(t48|v15))
 										}
 									l9:
+										v12 = v12 + i32(288)
 										v13 = v13 + i32(288)
-										v14 = v14 + i32(288)
 										v1 = v1 + i32(1)
-										t50 := int32(load32(mem, uint64(uint32(v3))+96))
-										t51 := v1
-										v9 = t50
-										if uint32(t51) < uint32(v9) {
+										t49 := int32(load32(mem, uint64(uint32(v2))+96))
+										t50 := v1
+										v8 = t49
+										if uint32(t50) < uint32(v8) {
 											goto l18
 										}
 									}
-									t52 := int32(load32(mem, uint64(uint32(v4))+32))
-									v15 = t52
-									v22 = v4 + i32(82)
-									t53 := int32(mem[uint32(v22)])
-									if t53 == 0 {
+									t51 := int32(load32(mem, uint64(uint32(v3))+32))
+									v14 = t51
+									v21 = v3 + i32(82)
+									t52 := int32(mem[uint32(v21)])
+									if t52 == 0 {
 										goto l19
 									}
-									if v9 == 0 {
+									if v8 == 0 {
 										goto l20
 									}
-									v9 = v0 + i32(136)
-									v18 = v4 + i32(112)
-									v20 = i64(-1)
-									v16 = i32(0)
-									v14 = i32(424)
-									v19 = i32(32)
+									v8 = v0 + i32(136)
+									v17 = v3 + i32(112)
+									v19 = i64(-1)
+									v15 = i32(0)
+									v13 = i32(424)
+									v18 = i32(32)
 									v1 = i32(0)
 								l23:
 									{
 										{
-											t54 := int32(load32(mem, uint32(v3)))
-											v11 = t54
-											t55 := int32(load32(mem, uint64(uint32(v11))+400))
-											if i32_shr_u(t55, v1)&i32(1) == 0 {
+											t53 := int32(load32(mem, uint32(v2)))
+											v10 = t53
+											t54 := int32(load32(mem, uint64(uint32(v10))+400))
+											if i32_shr_u(t54, v1)&i32(1) == 0 {
 												goto l21
 											}
-											t56 := int32(load32(mem, uint32(v9+i32(-4))))
-											v13 = t56
-											t57 := int32(load32(mem, uint64(uint32(v4))+108))
-											if v13 != t57 {
+											t55 := int32(load32(mem, uint32(v8+i32(-4))))
+											v12 = t55
+											t56 := int32(load32(mem, uint64(uint32(v3))+108))
+											if v12 != t56 {
 												goto l21
 											}
-											t59 := v9
-											t60 := v18
-											p58 := i32(256)
-											if uint32(v13) < uint32(i32(256)) {
-												p58 = v13
+											t58 := v8
+											t59 := v17
+											p57 := i32(256)
+											if uint32(v12) < uint32(i32(256)) {
+												p57 = v12
 											}
-											t61 := m._memcmp(t59, t60, p58)
+											t60 := m._memcmp(t58, t59, p57)
 											mem = m.memory
-											if t61 != 0 {
+											if t60 != 0 {
 												goto l21
 											}
-											t62 := int64(load64(mem, uint32(v11+v14)))
-											v17 = t62
-											t63 := m._rlk_holder_nodes(v10, v1)
+											t61 := int64(load64(mem, uint32(v10+v13)))
+											v16 = t61
+											t62 := m._rlk_holder_nodes(v9, v1)
 											mem = m.memory
-											v13 = t63
-											v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
-											v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-											v13 = int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009)) >> 24)
-											if uint64(v17) < uint64(v20) {
+											v12 = t62
+											v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+											v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+											v12 = int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009)) >> 24)
+											if uint64(v16) < uint64(v19) {
 												goto l22
 											}
-											if v17 != v20 {
+											if v16 != v19 {
 												goto l21
 											}
-											if uint32(v13) <= uint32(v16) {
+											if uint32(v12) <= uint32(v15) {
 												goto l21
 											}
 										l22:
-											v20 = v17
-											v16 = v13
-											v19 = v1
+											v19 = v16
+											v15 = v12
+											v18 = v1
 										}
 									l21:
-										v9 = v9 + i32(288)
-										v14 = v14 + i32(32)
+										v8 = v8 + i32(288)
+										v13 = v13 + i32(32)
 										v1 = v1 + i32(1)
-										t64 := int32(load32(mem, uint64(uint32(v3))+96))
-										if uint32(v1) < uint32(t64) {
+										t63 := int32(load32(mem, uint64(uint32(v2))+96))
+										if uint32(v1) < uint32(t63) {
 											goto l23
 										}
 									}
-									if v19 == i32(32) {
+									if v18 == i32(32) {
 										goto l20
 									}
-									v1 = v4 + i32(372)
-									t65 := int32(load32(mem, uint32(v1)))
-									v12 = t65
-									t66 := int32(load32(mem, uint64(uint32(v3))+36))
-									v9 = t66
-									t67 := int64(load32(mem, uint32(v9+i32(12))))
-									v17 = t67
-									t68 := int64(load64(mem, uint32(v4+i32(384))))
-									v23 = t68
-									t69 := int64(load32(mem, uint64(uint32(v9))+8))
-									v21 = t69
-									t70 := int64(load64(mem, uint64(uint32(v3))+80))
-									v24 = t70
-									t71 := m._rlk_holder_nodes(v10, v19)
+									v1 = v3 + i32(372)
+									t64 := int32(load32(mem, uint32(v1)))
+									v11 = t64
+									t65 := int32(load32(mem, uint64(uint32(v2))+36))
+									v15 = t65
+									t66 := int64(load32(mem, uint32(v15+i32(12))))
+									v16 = t66
+									t67 := int64(load64(mem, uint32(v3+i32(384))))
+									v22 = t67
+									t68 := int64(load32(mem, uint64(uint32(v15))+8))
+									v20 = t68
+									t69 := int64(load64(mem, uint64(uint32(v2))+80))
+									v23 = t69
+									t70 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
-									store32(mem, uint32(v4+i32(368)), uint32(t71))
-									t72 := m._rlk_holder_nodes(v10, v19)
+									store32(mem, uint32(v3+i32(368)), uint32(t70))
+									t71 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
-									t73 := m._rlk_holder_unknown(v10)
+									t72 := m._rlk_holder_unknown(v9)
 									mem = m.memory
-									t74 := v1
-									v25 = t72 & (t73 ^ i32(-1))
-									store32(mem, uint32(t74), uint32(v25))
-									t75 := int64(uint64(v17*v21+i64(999)) / uint64(i64(1000)))
-									v26 = t75
-									t76 := int32(load32(mem, uint64(uint32(v3))+36))
-									v16 = t76
-									v20 = i64(0)
+									t73 := v1
+									v24 = t71 & (t72 ^ i32(-1))
+									store32(mem, uint32(t73), uint32(v24))
+									t74 := int64(uint64(v16*v20+i64(999)) / uint64(i64(1000)))
+									v25 = t74
+									v19 = i64(0)
 									{
-										t77 := int32(load32(mem, uint64(uint32(v4))+32))
-										t78 := int32(load32(mem, uint64(uint32(t77))+208))
-										v18 = t78
-										t79 := int32(load32(mem, uint64(uint32(v18))+64))
-										v14 = t79
-										if v14 == 0 {
+										t75 := int32(load32(mem, uint64(uint32(v2))+36))
+										v17 = t75
+										t76 := int32(load32(mem, uint64(uint32(v17))+64))
+										v13 = t76
+										if v13 == 0 {
 											goto l24
 										}
-										t80 := int64(load64(mem, uint32(v4+i32(376))))
-										v17 = t80
-										t81 := int64(load32(mem, uint32(v18+i32(20))))
-										v20 = v17 - t81*i64(1000)
-										p82 := v20
-										if uint64(v20) > uint64(v17) {
-											p82 = i64(0)
+										t77 := int64(load64(mem, uint32(v3+i32(376))))
+										v16 = t77
+										t78 := int64(load32(mem, uint32(v17+i32(20))))
+										t79 := v16
+										v19 = t78 * i64(1000)
+										v7 = t79 - v19
+										p80 := v7
+										if uint64(v7) > uint64(v16) {
+											p80 = i64(0)
 										}
-										v17 = p82
-										t83 := int32(load32(mem, uint64(uint32(v18))+60))
-										v1 = t83 + i32(336)
-										t84 := int32(load32(mem, uint64(uint32(v4))+368))
-										v11 = t84
-										v9 = i32(0)
-										v13 = i32(1)
+										v16 = p80
+										t81 := int32(load32(mem, uint64(uint32(v17))+60))
+										v1 = t81 + i32(336)
+										t82 := int32(load32(mem, uint64(uint32(v3))+368))
+										v10 = t82
+										v8 = i32(0)
+										v12 = i32(1)
 									l28:
 										{
 											{
-												if i32_shr_u(v11, v9)&i32(1) == 0 {
+												if i32_shr_u(v10, v8)&i32(1) == 0 {
 													goto l25
 												}
-												t85 := int64(load64(mem, uint32(v1+i32(-280))))
-												if uint64(t85) > uint64(v17) {
+												t83 := int64(load64(mem, uint32(v1+i32(-280))))
+												if uint64(t83) > uint64(v16) {
 													goto l26
 												}
 											}
 										l25:
 											{
-												t86 := int32(load32(mem, uint32(v1+i32(-328))))
-												if t86 != i32(1) {
+												t84 := int32(load32(mem, uint32(v1+i32(-328))))
+												if t84 != i32(1) {
 													goto l27
 												}
-												t87 := int64(load64(mem, uint32(v1)))
-												if t87 == 0 {
+												t85 := int64(load64(mem, uint32(v1)))
+												if t85 == 0 {
 													goto l26
 												}
 											}
 										l27:
 											v1 = v1 + i32(1560)
-											v9 = v9 + i32(1)
-											var p88 int32
-											if uint32(v9) < uint32(v14) {
-												p88 = 1
+											v8 = v8 + i32(1)
+											var p86 int32
+											if uint32(v8) < uint32(v13) {
+												p86 = 1
 											}
-											v13 = p88
-											if v14 != v9 {
+											v12 = p86
+											if v13 != v8 {
 												goto l28
 											}
 										}
 									l26:
-										v20 = i64(0)
-										if v13&i32(1) == 0 {
-											goto l24
+										p87 := i64(0)
+										if v12&i32(1) != 0 {
+											p87 = v19
 										}
-										t89 := int64(load32(mem, uint32(v16+i32(20))))
-										v20 = t89 * i64(1000)
+										v19 = p87
 									}
 								l24:
-									v1 = v4 + i32(392)
-									t90 := int32(mem[uint32(v1)])
-									t91 := int64(load64(mem, uint32(v6)))
-									t92 := v1
-									v8 = t91
-									t93 := int64(load64(mem, uint64(uint32(v4))+384))
-									t94 := v8
-									v17 = t93
-									t95 := int64(load32(mem, uint32(v18+i32(16))))
-									v7 = v17 + t95*i64(1000)
-									p96 := v7
-									if uint64(v7) < uint64(v17) {
-										p96 = i64(-1)
+									v1 = v3 + i32(392)
+									t88 := int32(mem[uint32(v1)])
+									t89 := int64(load64(mem, uint32(v5)))
+									t90 := v1
+									v7 = t89
+									t91 := int64(load64(mem, uint64(uint32(v3))+384))
+									t92 := v7
+									v16 = t91
+									t93 := int64(load32(mem, uint32(v17+i32(16))))
+									v6 = v16 + t93*i64(1000)
+									p94 := v6
+									if uint64(v6) < uint64(v16) {
+										p94 = i64(-1)
 									}
-									v17 = p96
-									v20 = v17 + v20
-									p97 := v20
-									if uint64(v20) < uint64(v17) {
-										p97 = i64(-1)
+									v6 = p94
+									v19 = v6 + v19
+									p95 := v19
+									if uint64(v19) < uint64(v6) {
+										p95 = i64(-1)
 									}
-									var p98 int32
-									if uint64(t94) >= uint64(p97) {
-										p98 = 1
+									var p96 int32
+									if uint64(t92) >= uint64(p95) {
+										p96 = 1
 									}
-									mem[uint32(t92)] = byte(t90 | p98)
-									v19 = i32(0)
-									if uint64(v8) < uint64(v17) {
+									mem[uint32(t90)] = byte(t88 | p96)
+									v18 = i32(0)
+									t97 := int64(load32(mem, uint32(v15+i32(16))))
+									t98 := v7
+									v19 = v16 + t97*i64(1000)
+									p99 := v19
+									if uint64(v19) < uint64(v16) {
+										p99 = i64(-1)
+									}
+									if uint64(t98) < uint64(p99) {
 										goto l29
 									}
 									{
-										t99 := int32(mem[uint64(uint32(v3))+16])
-										if t99 != 0 {
+										t100 := int32(mem[uint64(uint32(v2))+16])
+										if t100 != 0 {
 											goto l30
 										}
-										v17 = v24 - v23
-										p100 := v17
-										if uint64(v17) > uint64(v24) {
-											p100 = i64(0)
+										v16 = v23 - v22
+										p101 := v16
+										if uint64(v16) > uint64(v23) {
+											p101 = i64(0)
 										}
-										if uint64(p100) <= uint64(v21*i64(1000)+v26+i64(2000)) {
+										if uint64(p101) <= uint64(v20*i64(1000)+v25+i64(2000)) {
 											goto l29
 										}
 									}
 								l30:
 									{
 										{
-											t101 := int32(load32(mem, uint64(uint32(v16))+84))
-											v11 = v25 & v12
-											v1 = t101 & v11
+											t102 := int32(load32(mem, uint64(uint32(v17))+84))
+											v10 = v24 & v11
+											v1 = t102 & v10
 											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t102 := int32(mem[uint32(v16+i32(92))])
-											t103 := v1
-											v9 = t102
-											if uint32(t103) < uint32(v9) {
+											t103 := int32(mem[uint32(v17+i32(92))])
+											t104 := v1
+											v8 = t103
+											if uint32(t104) < uint32(v8) {
 												goto l31
 											}
-											t104 := int32(load32(mem, uint32(v16+i32(88))))
-											v14 = t104
-											if v14 == 0 {
+											t105 := int32(load32(mem, uint32(v17+i32(88))))
+											v13 = t105
+											if v13 == 0 {
 												goto l32
 											}
-											v14 = v14 & v11
-											v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-											v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-											t105 := int32(mem[uint32(v16+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) >= uint32(t105) {
+											v13 = v13 & v10
+											v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+											v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+											t106 := int32(mem[uint32(v17+i32(93))])
+											if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t106) {
 												goto l32
 											}
 										}
 									l31:
 										{
-											t106 := int32(load32(mem, uint64(uint32(v3))+96))
-											if t106 == 0 {
+											t107 := int32(load32(mem, uint64(uint32(v2))+96))
+											if t107 == 0 {
 												goto l33
 											}
 											v1 = v0 + i32(136)
-											v9 = i32(0)
+											v8 = i32(0)
 										l36:
 											{
 												{
-													t107 := int32(mem[uint32(v1+i32(-30))])
-													if t107 == 0 {
+													t108 := int32(mem[uint32(v1+i32(-30))])
+													if t108 == 0 {
 														goto l34
 													}
-													t108 := m._is_ours(v3, v9)
+													t109 := m._is_ours(v2, v8)
 													mem = m.memory
-													if t108 != 0 {
+													if t109 != 0 {
 														goto l34
 													}
 													{
-														t109 := int32(load32(mem, uint32(v1+i32(-4))))
-														v14 = t109
-														t110 := int32(load32(mem, uint32(v3)))
-														t111 := v14
+														t110 := int32(load32(mem, uint32(v1+i32(-4))))
 														v13 = t110
-														t112 := int32(load32(mem, uint32(v13+i32(108))))
-														if t111 == t112 {
-															t114 := v1
-															t115 := v13 + i32(112)
-															p113 := i32(256)
-															if uint32(v14) < uint32(i32(256)) {
-																p113 = v14
+														t111 := int32(load32(mem, uint32(v2)))
+														t112 := v13
+														v12 = t111
+														t113 := int32(load32(mem, uint32(v12+i32(108))))
+														if t112 == t113 {
+															t115 := v1
+															t116 := v12 + i32(112)
+															p114 := i32(256)
+															if uint32(v13) < uint32(i32(256)) {
+																p114 = v13
 															}
-															t116 := m._memcmp(t114, t115, p113)
+															t117 := m._memcmp(t115, t116, p114)
 															mem = m.memory
-															if t116 == 0 {
+															if t117 == 0 {
 																goto l34
 															}
-															v19 = i32(0)
+															v18 = i32(0)
 															goto l29
 														}
-														v19 = i32(0)
+														v18 = i32(0)
 														goto l29
 													}
 												}
 											l34:
 												v1 = v1 + i32(288)
-												v9 = v9 + i32(1)
-												t117 := int32(load32(mem, uint64(uint32(v3))+96))
-												if uint32(v9) < uint32(t117) {
+												v8 = v8 + i32(1)
+												t118 := int32(load32(mem, uint64(uint32(v2))+96))
+												if uint32(v8) < uint32(t118) {
 													goto l36
 												}
 											}
-											t118 := int32(load32(mem, uint64(uint32(v3))+36))
-											v16 = t118
-											t119 := int32(load32(mem, uint64(uint32(v16))+84))
-											v1 = t119 & v11
+											t119 := int32(load32(mem, uint64(uint32(v2))+36))
+											v17 = t119
+											t120 := int32(load32(mem, uint64(uint32(v17))+84))
+											v1 = t120 & v10
 											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t120 := int32(mem[uint32(v16+i32(92))])
-											v9 = t120
+											t121 := int32(mem[uint32(v17+i32(92))])
+											v8 = t121
 										}
 									l33:
-										if uint32(v1) >= uint32(v9) {
+										if uint32(v1) >= uint32(v8) {
 											goto l32
 										}
-										t121 := int32(load32(mem, uint32(v16+i32(88))))
-										v1 = t121
+										t122 := int32(load32(mem, uint32(v17+i32(88))))
+										v1 = t122
 										if v1 == 0 {
 											goto l29
 										}
-										v1 = v1 & v11
+										v1 = v1 & v10
 										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-										t122 := int32(mem[uint32(v16+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t122) {
+										t123 := int32(mem[uint32(v17+i32(93))])
+										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t123) {
 											goto l29
 										}
 									}
 								l32:
-									v19 = i32(2)
+									v18 = i32(2)
 									goto l29
 								}
 							l2:
-								t123 := int32(load32(mem, uint64(uint32(v4))+32))
-								v15 = t123
-								v22 = v4 + i32(82)
-								t124 := int32(mem[uint32(v22)])
-								if t124 == 0 {
+								t124 := int32(load32(mem, uint64(uint32(v3))+32))
+								v14 = t124
+								v21 = v3 + i32(82)
+								t125 := int32(mem[uint32(v21)])
+								if t125 == 0 {
 									goto l19
 								}
 							}
 						l20:
 							{
-								t125 := int32(load32(mem, uint32(v4+i32(368))))
-								t126 := m._rlk_holder_witnesses(v10)
+								t126 := int32(load32(mem, uint32(v3+i32(368))))
+								t127 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
-								if t125&t126 != 0 {
+								if t126&t127 != 0 {
 									goto l37
 								}
-								t127 := m._rlk_holder_may_hold(v10, i32(0))
+								t128 := m._rlk_holder_may_hold(v9, i32(0))
 								mem = m.memory
-								if t127 == 0 {
+								if t128 == 0 {
 									goto l37
 								}
-								memory_copy(mem, uint32(v2+i32(8)), uint32(v4), uint32(i32(1432)))
-								m._choose_rival(v2+i32(8), v3)
+								t129 := m._has_lasting_candidate(v2)
 								mem = m.memory
-								t128 := int32(mem[uint32(v2+i32(400))])
-								v1 = t128
-								t129 := int32(mem[uint32(v2+i32(90))])
-								v9 = t129
-								store32(mem, uint32(v4+i32(372)), uint32(i32(0)))
-								v14 = v4 + i32(393)
-								t130 := int32(mem[uint32(v14)])
-								t131 := v14
-								t132 := v1
-								var p133 int32
-								if v9 != i32(0) {
-									p133 = 1
+								v1 = t129
+								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
+								v8 = v3 + i32(393)
+								t130 := int32(mem[uint32(v8)])
+								mem[uint32(v8)] = byte(v1 | t130)
+								v26 = v14 + i32(162)
+								t131 := int32(mem[uint32(v26)])
+								var p132 int32
+								if t131 != i32(0) {
+									p132 = 1
 								}
-								mem[uint32(t131)] = byte(t130 | t132&p133)
-								v27 = v15 + i32(162)
-								t134 := int32(mem[uint32(v27)])
-								var p135 int32
-								if t134 != i32(0) {
-									p135 = 1
-								}
-								v25 = p135
-								v16 = i32(1)
+								v24 = p132
+								v15 = i32(1)
 								goto l38
 							}
 						l37:
-							v19 = i32(3)
-							t136 := int32(mem[uint32(v4+i32(392))])
-							if t136 != 0 {
+							v18 = i32(3)
+							t133 := int32(mem[uint32(v3+i32(392))])
+							if t133 != 0 {
 								goto l29
 							}
-							t137 := int64(load64(mem, uint64(uint32(v3))+8))
-							v17 = t137
-							t138 := int64(load64(mem, uint32(v4+i32(376))))
-							v20 = v17 - t138
-							p139 := v20
-							if uint64(v20) > uint64(v17) {
-								p139 = i64(0)
+							t134 := int64(load64(mem, uint64(uint32(v2))+8))
+							v16 = t134
+							t135 := int64(load64(mem, uint32(v3+i32(376))))
+							v19 = v16 - t135
+							p136 := v19
+							if uint64(v19) > uint64(v16) {
+								p136 = i64(0)
 							}
-							t140 := int32(load32(mem, uint32(v3)))
-							t141 := int32(load32(mem, uint64(uint32(t140))+32))
-							t142 := int64(load32(mem, uint32(t141+i32(84))))
-							if uint64(p139) >= uint64(int64(uint64(t142*i64(1000))>>1)) {
+							t137 := int32(load32(mem, uint32(v2)))
+							t138 := int32(load32(mem, uint64(uint32(t137))+32))
+							t139 := int64(load32(mem, uint32(t138+i32(84))))
+							if uint64(p136) >= uint64(int64(uint64(t139*i64(1000))>>1)) {
 								goto l29
 							}
-							t143 := int32(mem[uint32(v4+i32(393))])
-							if t143 == 0 {
+							t140 := int32(mem[uint32(v3+i32(393))])
+							if t140 == 0 {
 								goto l19
 							}
-							memory_copy(mem, uint32(v2+i32(8)), uint32(v4), uint32(i32(1432)))
-							m._choose_rival(v2+i32(8), v3)
+							t141 := m._has_lasting_candidate(v2)
 							mem = m.memory
-							t144 := int32(mem[uint32(v2+i32(90))])
-							if t144 == 0 {
-								goto l29
-							}
-							t145 := int32(mem[uint32(v2+i32(400))])
-							if t145&i32(1) != 0 {
+							if t141 != 0 {
 								goto l19
 							}
 						}
 					l29:
-						v27 = v15 + i32(162)
-						t146 := int32(mem[uint32(v27)])
-						var p147 int32
-						if t146 != i32(0) {
-							p147 = 1
+						v26 = v14 + i32(162)
+						t142 := int32(mem[uint32(v26)])
+						var p143 int32
+						if t142 != i32(0) {
+							p143 = 1
 						}
-						v25 = p147
+						v24 = p143
 						goto l39
 					}
 				l19:
-					t148 := m._seek_rival(v4, v3)
+					t144 := m._seek_rival(v3, v2)
 					mem = m.memory
-					v19 = t148
-					v27 = v15 + i32(162)
-					t149 := int32(mem[uint32(v27)])
-					var p150 int32
-					if t149 != i32(0) {
-						p150 = 1
+					v18 = t144
+					v26 = v14 + i32(162)
+					t145 := int32(mem[uint32(v26)])
+					var p146 int32
+					if t145 != i32(0) {
+						p146 = 1
 					}
-					v25 = p150
-					v16 = i32(1)
-					if v19 != i32(1) {
+					v24 = p146
+					v15 = i32(1)
+					if v18 != i32(1) {
 						goto l39
 					}
 				}
 			l38:
-				v19 = i32(1)
-				v12 = i32(1)
+				v18 = i32(1)
+				v11 = i32(1)
 				goto l40
 			l39:
-				v16 = i32(0)
-				t151 := int32(mem[uint32(v22)])
-				var p152 int32
-				if t151 != i32(0) {
-					p152 = 1
+				v15 = i32(0)
+				t147 := int32(mem[uint32(v21)])
+				var p148 int32
+				if t147 != i32(0) {
+					p148 = 1
 				}
-				v12 = p152
+				v11 = p148
 			}
 		l40:
-			t153 := int32(load32(mem, uint64(uint32(v3))+36))
-			v18 = t153
-			t154 := m._rlk_holder_witnesses(v10)
+			t149 := int32(load32(mem, uint64(uint32(v2))+36))
+			v17 = t149
+			t150 := m._rlk_holder_witnesses(v9)
 			mem = m.memory
-			v10 = t154
+			v9 = t150
 			{
-				t155 := int32(load32(mem, uint64(uint32(v3))+96))
-				v9 = t155
-				if v9 != 0 {
+				t151 := int32(load32(mem, uint64(uint32(v2))+96))
+				v8 = t151
+				if v8 != 0 {
 					goto l41
 				}
-				v13 = i32(0)
+				v12 = i32(0)
 				goto l42
 			}
 		l41:
-			v28 = v9 & i32(1)
-			if v9 != i32(1) {
+			v27 = v8 & i32(1)
+			if v8 != i32(1) {
 				goto l43
 			}
-			v9 = i32(0)
-			v13 = i32(0)
+			v8 = i32(0)
+			v12 = i32(0)
 			goto l44
 		l43:
 			v1 = v0 + i32(396)
-			v11 = v9 & i32(-2)
-			v9 = i32(0)
-			v13 = i32(0)
+			v10 = v8 & i32(-2)
+			v8 = i32(0)
+			v12 = i32(0)
 		l48:
-			v14 = i32(0)
+			v13 = i32(0)
 			{
-				t156 := int32(mem[uint32(v1+i32(-288))])
-				if t156 == 0 {
+				t152 := int32(mem[uint32(v1+i32(-288))])
+				if t152 == 0 {
 					goto l45
 				}
-				t157 := int32(mem[uint32(v1+i32(-283))])
-				v14 = t157
+				t153 := int32(mem[uint32(v1+i32(-283))])
+				v13 = t153
 			}
 		l45:
-			v14 = i32_shl(v14, v9) | v13
+			v13 = i32_shl(v13, v8) | v12
 			{
 				{
-					t158 := int32(mem[uint32(v1)])
-					if t158 != 0 {
+					t154 := int32(mem[uint32(v1)])
+					if t154 != 0 {
 						goto l46
 					}
-					v13 = i32(0)
+					v12 = i32(0)
 					goto l47
 				}
 			l46:
-				t159 := int32(mem[uint32(v1+i32(5))])
-				v13 = t159
+				t155 := int32(mem[uint32(v1+i32(5))])
+				v12 = t155
 			}
 		l47:
 			v1 = v1 + i32(576)
-			v13 = i32_shl(v13, v9+i32(1)) | v14
-			v9 = v9 + i32(2)
-			if v9 != v11 {
+			v12 = i32_shl(v12, v8+i32(1)) | v13
+			v8 = v8 + i32(2)
+			if v8 != v10 {
 				goto l48
 			}
 		l44:
-			if v28 == 0 {
+			if v27 == 0 {
 				goto l42
 			}
 			{
 				{
-					v1 = v3 + v9*i32(288)
-					t160 := int32(mem[uint32(v1+i32(132))])
-					if t160 != 0 {
+					v1 = v2 + v8*i32(288)
+					t156 := int32(mem[uint32(v1+i32(132))])
+					if t156 != 0 {
 						goto l49
 					}
 					v1 = i32(0)
 					goto l50
 				}
 			l49:
-				t161 := int32(mem[uint32(v1+i32(137))])
-				v1 = t161
+				t157 := int32(mem[uint32(v1+i32(137))])
+				v1 = t157
 			}
 		l50:
-			v13 = i32_shl(v1, v9) | v13
+			v12 = i32_shl(v1, v8) | v12
 		l42:
 			{
 				{
 					{
-						t162 := int32(load32(mem, uint64(uint32(v18))+84))
-						v9 = t162
-						v1 = v9 & v10
+						t158 := int32(load32(mem, uint64(uint32(v17))+84))
+						v8 = t158
+						v1 = v8 & v9
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t163 := int32(mem[uint32(v18+i32(92))])
-						t164 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t163
-						if uint32(t164) < uint32(v1) {
+						t159 := int32(mem[uint32(v17+i32(92))])
+						t160 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t159
+						if uint32(t160) < uint32(v1) {
 							goto l51
 						}
-						t165 := int32(load32(mem, uint32(v18+i32(88))))
-						v14 = t165
-						if v14 == 0 {
+						t161 := int32(load32(mem, uint32(v17+i32(88))))
+						v13 = t161
+						if v13 == 0 {
 							goto l52
 						}
-						v14 = v14 & v10
-						v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
-						v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
-						t166 := int32(mem[uint32(v18+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) >= uint32(t166) {
+						v13 = v13 & v9
+						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+						t162 := int32(mem[uint32(v17+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t162) {
 							goto l52
 						}
 					}
 				l51:
-					t167 := v9
-					v14 = v13 | v10
-					v9 = t167 & v14
-					v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-					v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-					if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+					t163 := v8
+					v13 = v12 | v9
+					v8 = t163 & v13
+					v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+					v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+					if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
 						goto l52
 					}
-					t168 := int32(load32(mem, uint32(v18+i32(88))))
-					v1 = t168
+					t164 := int32(load32(mem, uint32(v17+i32(88))))
+					v1 = t164
 					if v1 == 0 {
 						goto l53
 					}
-					v1 = v1 & v14
+					v1 = v1 & v13
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t169 := int32(mem[uint32(v18+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t169) {
+					t165 := int32(mem[uint32(v17+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t165) {
 						goto l53
 					}
 				}
 			l52:
-				v17 = i64(-1)
+				v16 = i64(-1)
 				goto l54
 			l53:
-				t170 := int64(load64(mem, uint64(uint32(v4))+72))
-				v17 = t170
-				if v17 != i64(-1) {
+				t166 := int64(load64(mem, uint64(uint32(v3))+72))
+				v16 = t166
+				if v16 != i64(-1) {
 					goto l55
 				}
-				t171 := int64(load64(mem, uint32(v6)))
-				v17 = t171
+				t167 := int64(load64(mem, uint32(v5)))
+				v16 = t167
 			}
 		l54:
-			store64(mem, uint64(uint32(v4))+72, uint64(v17))
+			store64(mem, uint64(uint32(v3))+72, uint64(v16))
 		l55:
 			v1 = i32(1)
 			{
-				t172 := int64(load64(mem, uint32(v6)))
-				t173 := v16
-				v20 = t172
-				v17 = v20 - v17
-				p174 := v17
-				if uint64(v17) > uint64(v20) {
-					p174 = i64(0)
+				t168 := int64(load64(mem, uint32(v5)))
+				t169 := v15
+				v19 = t168
+				v16 = v19 - v16
+				p170 := v16
+				if uint64(v16) > uint64(v19) {
+					p170 = i64(0)
 				}
-				t175 := int64(load32(mem, uint32(v18+i32(16))))
-				var p176 int32
-				if uint64(p174) >= uint64(t175*i64(1000)) {
-					p176 = 1
+				t171 := int64(load32(mem, uint32(v17+i32(16))))
+				var p172 int32
+				if uint64(p170) >= uint64(t171*i64(1000)) {
+					p172 = 1
 				}
-				v9 = p176 & v12
-				if t173|v9 != 0 {
+				v8 = p172 & v11
+				if t169|v8 != 0 {
 					goto l56
 				}
-				t177 := v25
-				var p178 int32
-				if v19 != i32(3) {
-					p178 = 1
+				t173 := v24
+				var p174 int32
+				if v18 != i32(3) {
+					p174 = 1
 				}
-				v1 = t177 & p178
+				v1 = t173 & p174
 			}
 		l56:
 			{
 				{
-					if v19 == i32(3) {
+					if v18 == i32(3) {
 						goto l57
 					}
 					{
-						t179 := int32(load32(mem, uint64(uint32(v4))+32))
-						v14 = t179
-						t180 := int32(mem[uint64(uint32(v14))+220])
-						if t180 != i32(3) {
+						t175 := int32(load32(mem, uint64(uint32(v3))+32))
+						v13 = t175
+						t176 := int32(mem[uint64(uint32(v13))+220])
+						if t176 != i32(3) {
 							goto l58
 						}
-						t181 := int32(mem[uint32(v14+i32(163))])
-						if t181 != i32(251) {
+						t177 := int32(mem[uint32(v13+i32(163))])
+						if t177 != i32(251) {
 							goto l58
 						}
-						t182 := int32(mem[uint32(v22)])
-						if t182 == 0 {
+						t178 := int32(mem[uint32(v21)])
+						if t178 == 0 {
 							goto l58
 						}
-						t183 := int32(load32(mem, uint64(uint32(v14))+208))
-						v14 = t183
-						t184 := int32(load32(mem, uint64(uint32(v14))+84))
-						t185 := int32(load32(mem, uint32(v4+i32(372))))
-						v11 = t185
-						v13 = t184 & v11
-						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
-						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-						t186 := int32(mem[uint32(v14+i32(92))])
-						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(t186) {
+						t179 := int32(load32(mem, uint64(uint32(v13))+208))
+						v13 = t179
+						t180 := int32(load32(mem, uint64(uint32(v13))+84))
+						t181 := int32(load32(mem, uint32(v3+i32(372))))
+						v10 = t181
+						v12 = t180 & v10
+						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+						t182 := int32(mem[uint32(v13+i32(92))])
+						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t182) {
 							goto l58
 						}
-						t187 := int32(load32(mem, uint32(v14+i32(88))))
-						v13 = t187
-						if v13 == 0 {
+						t183 := int32(load32(mem, uint32(v13+i32(88))))
+						v12 = t183
+						if v12 == 0 {
 							goto l59
 						}
-						v13 = v13 & v11
-						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
-						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-						t188 := int32(mem[uint32(v14+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t188) {
+						v12 = v12 & v10
+						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
+						t184 := int32(mem[uint32(v13+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t184) {
 							goto l59
 						}
 					}
 				l58:
-					if v19 == i32(2) {
-						m._rlk_lock_end(v15, i32(-4))
+					if v18 == i32(2) {
+						m._rlk_lock_end(v14, i32(-4))
 						mem = m.memory
 						if v1 == 0 {
 							goto l63
@@ -49107,161 +49093,156 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 					}
 					goto l61
 				l59:
-					m._rlk_votes_note_why(v15, i32(-4))
+					m._rlk_votes_note_why(v14, i32(-4))
 					mem = m.memory
 					v1 = i32(1)
-					if v19 != i32(2) {
+					if v18 != i32(2) {
 						goto l61
 					}
-					m._rlk_lock_end(v15, i32(-4))
+					m._rlk_lock_end(v14, i32(-4))
 					mem = m.memory
 					goto l62
 				l61:
-					if v9 == 0 {
+					if v8 == 0 {
 						goto l64
 					}
 				l57:
-					mem[uint64(uint32(v15))+172] = byte(i32(252))
-					m._rlk_lock_end(v15, i32(-5))
+					mem[uint64(uint32(v14))+172] = byte(i32(252))
+					m._rlk_lock_end(v14, i32(-5))
 					mem = m.memory
 					if v1 != 0 {
 						goto l62
 					}
 					goto l63
 				l64:
-					t190 := v5
-					p189 := v6
-					if v25 != 0 {
-						p189 = v5
+					t186 := v4
+					p185 := v5
+					if v24 != 0 {
+						p185 = v4
 					}
-					t191 := int64(load64(mem, uint32(p189)))
-					store64(mem, uint32(t190), uint64(t191))
-					v9 = i32(0)
+					t187 := int64(load64(mem, uint32(p185)))
+					store64(mem, uint32(t186), uint64(t187))
+					v8 = i32(0)
 					{
-						if v16 == 0 {
+						if v15 == 0 {
 							goto l65
 						}
-						t192 := int32(load32(mem, uint64(uint32(v4))+56))
-						v9 = t192
+						t188 := int32(load32(mem, uint64(uint32(v3))+56))
+						v8 = t188
 					}
 				l65:
-					store32(mem, uint64(uint32(v4))+56, uint32(v9))
-					mem[uint32(v27)] = byte(v16)
-					m._rlk_lock_hold_back(v15, v12)
+					store32(mem, uint64(uint32(v3))+56, uint32(v8))
+					mem[uint32(v26)] = byte(v15)
+					m._rlk_lock_hold_back(v14, v11)
 					mem = m.memory
 					if v1 == 0 {
 						goto l63
 					}
 				}
 			l62:
-				t193 := int32(mem[uint64(uint32(v15))+220])
-				if t193 == i32(2) {
+				t189 := int32(mem[uint64(uint32(v14))+220])
+				if t189 == i32(2) {
 					goto l63
 				}
-				m._rlk_votes_clear(v15)
+				m._rlk_votes_clear(v14)
 				mem = m.memory
-				t194 := int32(load32(mem, uint64(uint32(v3))+96))
-				if t194 == 0 {
+				t190 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t190 == 0 {
 					goto l63
 				}
-				v9 = v15 + i32(280)
+				v8 = v14 + i32(280)
 				v1 = v0 + i32(120)
-				v14 = i32(0)
+				v13 = i32(0)
 			l67:
 				{
-					t195 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v9+i32(4)), uint32(t195))
+					t191 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v8+i32(4)), uint32(t191))
 					{
-						t196 := int32(mem[uint32(v1+i32(-14))])
-						if t196 == 0 {
+						t192 := int32(mem[uint32(v1+i32(-14))])
+						if t192 == 0 {
 							goto l66
 						}
-						mem[uint32(v9)] = byte(i32(2))
-						t197 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v15, v14, t197)
+						mem[uint32(v8)] = byte(i32(2))
+						t193 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v14, v13, t193)
 						mem = m.memory
 					}
 				l66:
-					t198 := int32(mem[uint32(v1+i32(-12))])
-					t200 := v15
-					t201 := v14
-					p199 := i32(0)
-					if t198 != 0 {
-						p199 = i32(6)
+					t194 := int32(mem[uint32(v1+i32(-12))])
+					t196 := v14
+					t197 := v13
+					p195 := i32(0)
+					if t194 != 0 {
+						p195 = i32(6)
 					}
-					m._rlk_votes_explain_node(t200, t201, p199)
+					m._rlk_votes_explain_node(t196, t197, p195)
 					mem = m.memory
-					v9 = v9 + i32(16)
+					v8 = v8 + i32(16)
 					v1 = v1 + i32(288)
-					v14 = v14 + i32(1)
-					t202 := int32(load32(mem, uint64(uint32(v3))+96))
-					if uint32(v14) < uint32(t202) {
+					v13 = v13 + i32(1)
+					t198 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v13) < uint32(t198) {
 						goto l67
 					}
 				}
 			}
 		l63:
-			t203 := int32(load32(mem, uint64(uint32(v4))+32))
-			t204 := int32(load32(mem, uint64(uint32(t203))+208))
-			v1 = t204
-			t205 := int32(load32(mem, uint64(uint32(v1))+4))
-			t206 := int32(load32(mem, uint32(v1)))
-			t207 := int32(load32(mem, uint32(t206)))
-			t208 := m.t0[uint(t207)].(func(int32) int64)(t205)
+			t199 := int32(load32(mem, uint64(uint32(v3))+32))
+			t200 := int32(load32(mem, uint64(uint32(t199))+208))
+			v1 = t200
+			t201 := int32(load32(mem, uint64(uint32(v1))+4))
+			t202 := int32(load32(mem, uint32(v1)))
+			t203 := int32(load32(mem, uint32(t202)))
+			t204 := m.t0[uint(t203)].(func(int32) int64)(t201)
 			mem = m.memory
-			v20 = t208
-			t209 := int64(load64(mem, uint64(uint32(v4))+48))
-			t210 := v20
-			v21 = t209
-			v17 = t210 + v21
-			p211 := v17
-			if uint64(v17) < uint64(v20) {
-				p211 = i64(-1)
-			}
-			v17 = p211
-			{
-				t212 := int32(mem[uint64(uint32(v4))+82])
-				if t212 == 0 {
-					goto l68
-				}
-				t213 := int64(load64(mem, uint32(v4+i32(384))))
-				v8 = t213
-				t214 := int32(load32(mem, uint64(uint32(v4))+32))
-				t215 := int32(load32(mem, uint64(uint32(t214))+208))
-				t216 := int64(load32(mem, uint32(t215+i32(16))))
-				v7 = v8 + t216*i64(1000)
-				p217 := v7
-				if uint64(v7) < uint64(v8) {
-					p217 = i64(-1)
-				}
-				v8 = p217
-				p218 := v17
-				if uint64(v8) < uint64(v17) {
-					p218 = v8
-				}
-				p219 := v17
-				if uint64(v20) < uint64(v8) {
-					p219 = p218
-				}
-				v17 = p219
-			}
-		l68:
-			t220 := v4
-			v20 = v21 << 1
-			p221 := i64(500000)
+			v16 = t204
+			t205 := int64(load64(mem, uint64(uint32(v3))+48))
+			t206 := v3
+			v19 = t205
+			v20 = v19 << 1
+			p207 := i64(500000)
 			if uint64(v20) < uint64(i64(500000)) {
-				p221 = v20
+				p207 = v20
 			}
-			store64(mem, uint64(uint32(t220))+48, uint64(p221))
-			m._rlk_timer_set(v1+i32(96), v4, v17)
+			store64(mem, uint64(uint32(t206))+48, uint64(p207))
+			t208 := int64(load64(mem, uint32(v3+i32(384))))
+			t209 := v1 + i32(96)
+			t210 := v3
+			v20 = t208
+			t211 := int64(load32(mem, uint32(v1+i32(16))))
+			v7 = v20 + t211*i64(1000)
+			p212 := v7
+			if uint64(v7) < uint64(v20) {
+				p212 = i64(-1)
+			}
+			v20 = p212
+			t213 := v20
+			v19 = v16 + v19
+			p214 := v19
+			if uint64(v19) < uint64(v16) {
+				p214 = i64(-1)
+			}
+			v19 = p214
+			p215 := v19
+			if uint64(v20) < uint64(v19) {
+				p215 = t213
+			}
+			p216 := v19
+			if uint64(v16) < uint64(v20) {
+				p216 = p215
+			}
+			t217 := int32(mem[uint64(uint32(v3))+82])
+			p218 := v19
+			if t217 != 0 {
+				p218 = p216
+			}
+			m._rlk_timer_set(t209, t210, p218)
 			mem = m.memory
 		}
 	l1:
-		store32(mem, uint64(uint32(v4))+40, uint32(i32(0)))
-		store32(mem, uint32(v3), uint32(i32(0)))
+		store32(mem, uint64(uint32(v3))+40, uint32(i32(0)))
+		store32(mem, uint32(v2), uint32(i32(0)))
 	}
-l0:
-	m.___stack_pointer = v2 + i32(1440)
 }
 func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 	var v3, v4, v5, v6 int32
@@ -49430,7 +49411,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 }
 func (m *Module) _rlk_taken_begin(v0 int32) {
 	var v1 int32
-	var v2, v3, v4, v5, v6 int64
+	var v2, v3, v4, v5 int64
 	mem := m.memory
 	store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
 	store64(mem, uint64(uint32(v0))+400, uint64(i64(0)))
@@ -49457,49 +49438,46 @@ l0:
 	mem = m.memory
 	v2 = t7
 	t8 := int64(load64(mem, uint64(uint32(v0))+48))
-	t9 := v2
+	t9 := v0
 	v3 = t8
-	v4 = t9 + v3
-	p10 := v4
-	if uint64(v4) < uint64(v2) {
-		p10 = i64(-1)
+	v4 = v3 << 1
+	p10 := i64(500000)
+	if uint64(v4) < uint64(i64(500000)) {
+		p10 = v4
 	}
-	v4 = p10
-	{
-		t11 := int32(mem[uint64(uint32(v0))+82])
-		if t11 == 0 {
-			goto l1
-		}
-		t12 := int64(load64(mem, uint32(v0+i32(384))))
-		v5 = t12
-		t13 := int32(load32(mem, uint64(uint32(v0))+32))
-		t14 := int32(load32(mem, uint64(uint32(t13))+208))
-		t15 := int64(load32(mem, uint32(t14+i32(16))))
-		v6 = v5 + t15*i64(1000)
-		p16 := v6
-		if uint64(v6) < uint64(v5) {
-			p16 = i64(-1)
-		}
-		v5 = p16
-		p17 := v4
-		if uint64(v5) < uint64(v4) {
-			p17 = v5
-		}
-		p18 := v4
-		if uint64(v2) < uint64(v5) {
-			p18 = p17
-		}
-		v4 = p18
+	store64(mem, uint64(uint32(t9))+48, uint64(p10))
+	t11 := int64(load64(mem, uint32(v0+i32(384))))
+	t12 := v1 + i32(96)
+	t13 := v0
+	v4 = t11
+	t14 := int64(load32(mem, uint32(v1+i32(16))))
+	v5 = v4 + t14*i64(1000)
+	p15 := v5
+	if uint64(v5) < uint64(v4) {
+		p15 = i64(-1)
 	}
-l1:
-	t19 := v0
-	v2 = v3 << 1
-	p20 := i64(500000)
-	if uint64(v2) < uint64(i64(500000)) {
-		p20 = v2
+	v4 = p15
+	t16 := v4
+	v3 = v2 + v3
+	p17 := v3
+	if uint64(v3) < uint64(v2) {
+		p17 = i64(-1)
 	}
-	store64(mem, uint64(uint32(t19))+48, uint64(p20))
-	m._rlk_timer_set(v1+i32(96), v0, v4)
+	v3 = p17
+	p18 := v3
+	if uint64(v4) < uint64(v3) {
+		p18 = t16
+	}
+	p19 := v3
+	if uint64(v2) < uint64(v4) {
+		p19 = p18
+	}
+	t20 := int32(mem[uint64(uint32(v0))+82])
+	p21 := v3
+	if t20 != 0 {
+		p21 = p19
+	}
+	m._rlk_timer_set(t12, t13, p21)
 }
 func (m *Module) _rlk_taken_end(v0 int32) {
 	var v1 int32
@@ -49582,259 +49560,348 @@ l3:
 	t16 := m._rlk_attempt_owed_part(t14+v1*i32(1560), t15, v0+v1*i32(288)+i32(160), v4)
 	return t16
 }
-func (m *Module) _choose_rival(v0, v1 int32) {
-	var v2, v3 int32
+func (m *Module) _has_lasting_candidate(v0 int32) int32 {
+	var v1, v2, v3 int32
 	var v4 int64
-	var v5, v6, v7, v8, v9 int32
-	var v10, v11, v12 int64
-	var v13 int32
+	var v5, v6, v7, v8 int32
+	var v9 int64
 	t0 := m.___stack_pointer
-	v2 = t0 - i32(288)
-	m.___stack_pointer = v2
+	v1 = t0 - i32(320)
+	m.___stack_pointer = v1
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint32(v1+i32(96))))
+			t1 := int32(load32(mem, uint32(v0+i32(96))))
 			if t1 != 0 {
 				goto l0
 			}
-			mem[uint32(v0+i32(82))] = byte(i32(0))
+			v2 = i32(0)
 			goto l1
 		}
 	l0:
-		v3 = v1 + i32(24)
+		v3 = v0 + i32(24)
 		v4 = i64(-1)
 		v5 = i32(0)
 		v6 = i32(424)
 		v7 = i32(32)
-		v8 = i32(0)
+		v2 = i32(0)
 	l4:
 		{
 			{
-				t2 := int32(load32(mem, uint32(v1)))
-				v9 = t2
-				t3 := int32(load32(mem, uint64(uint32(v9))+400))
-				if i32_shr_u(t3, v8)&i32(1) == 0 {
+				t2 := int32(load32(mem, uint32(v0)))
+				v8 = t2
+				t3 := int32(load32(mem, uint64(uint32(v8))+400))
+				if i32_shr_u(t3, v2)&i32(1) == 0 {
 					goto l2
 				}
-				t4 := int64(load64(mem, uint32(v9+v6)))
-				v10 = t4
-				t5 := m._rlk_holder_nodes(v3, v8)
+				t4 := int64(load64(mem, uint32(v8+v6)))
+				v9 = t4
+				t5 := m._rlk_holder_nodes(v3, v2)
 				mem = m.memory
-				v9 = t5
-				v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-				v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-				v9 = int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009)) >> 24)
-				if uint64(v10) < uint64(v4) {
+				v8 = t5
+				v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+				v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
+				v8 = int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009)) >> 24)
+				if uint64(v9) < uint64(v4) {
 					goto l3
 				}
-				if v10 != v4 {
+				if v9 != v4 {
 					goto l2
 				}
-				if uint32(v9) <= uint32(v5) {
+				if uint32(v8) <= uint32(v5) {
 					goto l2
 				}
 			l3:
-				v4 = v10
-				v5 = v9
-				v7 = v8
+				v4 = v9
+				v5 = v8
+				v7 = v2
 			}
 		l2:
 			v6 = v6 + i32(32)
-			v8 = v8 + i32(1)
-			t6 := int32(load32(mem, uint64(uint32(v1))+96))
-			if uint32(v8) < uint32(t6) {
+			v2 = v2 + i32(1)
+			t6 := int32(load32(mem, uint64(uint32(v0))+96))
+			if uint32(v2) < uint32(t6) {
 				goto l4
 			}
 		}
-		mem[uint32(v0+i32(82))] = byte(i32(0))
+		v2 = i32(0)
 		if v7 == i32(32) {
 			goto l1
 		}
-		memory_copy(mem, uint32(v2), uint32(v1+v7*i32(288)+i32(128)), uint32(i32(288)))
-		t7 := m._rlk_holder_nodes(v3, v7)
+		m._rival_on(v1, v0, v7)
 		mem = m.memory
-		v5 = t7
-		t8 := m._rlk_holder_nodes(v3, v7)
-		mem = m.memory
-		v8 = t8
-		t9 := m._rlk_holder_unknown(v3)
-		mem = m.memory
-		v6 = t9
-		v9 = v0 + v7<<5
-		t10 := int64(load64(mem, uint32(v9+i32(416))))
-		v10 = t10
-		t11 := int64(load64(mem, uint32(v9+i32(424))))
-		v4 = t11
-		memory_copy(mem, uint32(v0+i32(80)), uint32(v2), uint32(i32(288)))
-		store16(mem, uint32(v0+i32(392)), uint16(i32(0)))
-		store64(mem, uint32(v0+i32(384)), uint64(v4))
-		store64(mem, uint32(v0+i32(376)), uint64(v10))
-		store32(mem, uint32(v0+i32(372)), uint32(v8&(v6^i32(-1))))
-		store32(mem, uint32(v0+i32(368)), uint32(v5))
-		v11 = i64(0)
-		{
-			t12 := int32(load32(mem, uint64(uint32(v0))+32))
-			t13 := int32(load32(mem, uint64(uint32(t12))+208))
-			v7 = t13
-			t14 := int32(load32(mem, uint64(uint32(v7))+64))
-			v9 = t14
-			if v9 == 0 {
-				goto l5
-			}
-			t15 := int64(load32(mem, uint32(v7+i32(20))))
-			v12 = v10 - t15*i64(1000)
-			p16 := v12
-			if uint64(v12) > uint64(v10) {
-				p16 = i64(0)
-			}
-			v10 = p16
-			t17 := int32(load32(mem, uint32(v1+i32(36))))
-			v13 = t17
-			t18 := int32(load32(mem, uint64(uint32(v7))+60))
-			v8 = t18 + i32(336)
-			v6 = i32(0)
-			v3 = i32(1)
-		l9:
-			{
-				{
-					if i32_shr_u(v5, v6)&i32(1) == 0 {
-						goto l6
-					}
-					t19 := int64(load64(mem, uint32(v8+i32(-280))))
-					if uint64(t19) > uint64(v10) {
-						goto l7
-					}
-				}
-			l6:
-				{
-					t20 := int32(load32(mem, uint32(v8+i32(-328))))
-					if t20 != i32(1) {
-						goto l8
-					}
-					t21 := int64(load64(mem, uint32(v8)))
-					if t21 == 0 {
-						goto l7
-					}
-				}
-			l8:
-				v8 = v8 + i32(1560)
-				v6 = v6 + i32(1)
-				var p22 int32
-				if uint32(v6) < uint32(v9) {
-					p22 = 1
-				}
-				v3 = p22
-				if v9 != v6 {
-					goto l9
-				}
-			}
-		l7:
-			if v3&i32(1) == 0 {
-				goto l5
-			}
-			t23 := int64(load32(mem, uint32(v13+i32(20))))
-			v11 = t23 * i64(1000)
+		t7 := int32(mem[uint64(uint32(v1))+312])
+		var p8 int32
+		if t7 != i32(0) {
+			p8 = 1
 		}
-	l5:
-		t24 := int64(load64(mem, uint32(v1+i32(80))))
-		v10 = t24
-		store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
-		t25 := int64(load32(mem, uint32(v7+i32(16))))
-		t26 := v0
-		t27 := v10
-		v12 = v4 + t25*i64(1000)
-		p28 := v12
-		if uint64(v12) < uint64(v4) {
-			p28 = i64(-1)
-		}
-		v4 = p28
-		v11 = v4 + v11
-		p29 := v11
-		if uint64(v11) < uint64(v4) {
-			p29 = i64(-1)
-		}
-		var p30 int32
-		if uint64(t27) >= uint64(p29) {
-			p30 = 1
-		}
-		mem[uint64(uint32(t26))+392] = byte(p30)
+		v2 = p8
 	}
 l1:
-	m.___stack_pointer = v2 + i32(288)
+	m.___stack_pointer = v1 + i32(320)
+	return v2
 }
 func (m *Module) _seek_rival(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6 int32
-	var v7, v8 int64
+	var v2, v3, v4, v5 int32
+	var v6 int64
+	var v7, v8, v9, v10, v11 int32
+	var v12 int64
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(320)
+	m.___stack_pointer = v2
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+32))
-	v2 = t0
-	t1 := m._rlk_holder_witnesses(v1 + i32(24))
-	mem = m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+32))
 	v3 = t1
-	m._choose_rival(v0, v1)
+	v4 = v1 + i32(24)
+	t2 := m._rlk_holder_witnesses(v4)
 	mem = m.memory
-	v4 = i32(0)
+	v5 = t2
 	{
-		t2 := int32(mem[uint32(v0+i32(82))])
-		if t2 != 0 {
-			goto l0
-		}
 		{
-			t3 := int32(load32(mem, uint64(uint32(v0))+56))
-			if t3&(v3^i32(-1)) == 0 {
+			{
+				t3 := int32(load32(mem, uint32(v1+i32(96))))
+				if t3 != 0 {
+					goto l0
+				}
+				mem[uint32(v0+i32(82))] = byte(i32(0))
 				goto l1
 			}
-			v4 = i32(1)
-			t4 := int32(load32(mem, uint64(uint32(v2))+208))
-			v5 = t4
-			t5 := int32(load32(mem, uint64(uint32(v5))+84))
-			v6 = t5 & v3
-			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
-			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-			t6 := int32(mem[uint32(v5+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t6) {
-				goto l0
+		l0:
+			v6 = i64(-1)
+			v7 = i32(0)
+			v8 = i32(424)
+			v9 = i32(32)
+			v10 = i32(0)
+		l4:
+			{
+				{
+					t4 := int32(load32(mem, uint32(v1)))
+					v11 = t4
+					t5 := int32(load32(mem, uint64(uint32(v11))+400))
+					if i32_shr_u(t5, v10)&i32(1) == 0 {
+						goto l2
+					}
+					t6 := int64(load64(mem, uint32(v11+v8)))
+					v12 = t6
+					t7 := m._rlk_holder_nodes(v4, v10)
+					mem = m.memory
+					v11 = t7
+					v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+					v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+					v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
+					if uint64(v12) < uint64(v6) {
+						goto l3
+					}
+					if v12 != v6 {
+						goto l2
+					}
+					if uint32(v11) <= uint32(v7) {
+						goto l2
+					}
+				l3:
+					v6 = v12
+					v7 = v11
+					v9 = v10
+				}
+			l2:
+				v8 = v8 + i32(32)
+				v10 = v10 + i32(1)
+				t8 := int32(load32(mem, uint64(uint32(v1))+96))
+				if uint32(v10) < uint32(t8) {
+					goto l4
+				}
 			}
-			t7 := int32(load32(mem, uint32(v5+i32(88))))
-			v6 = t7
-			if v6 == 0 {
+			v10 = i32(0)
+			mem[uint32(v0+i32(82))] = byte(i32(0))
+			if v9 == i32(32) {
 				goto l1
 			}
-			v4 = i32(1)
-			v3 = v6 & v3
-			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t8 := int32(mem[uint32(v5+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t8) {
-				goto l0
+			m._rival_on(v2, v1, v9)
+			mem = m.memory
+			memory_copy(mem, uint32(v0+i32(80)), uint32(v2), uint32(i32(320)))
+			store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
+			t9 := int32(mem[uint64(uint32(v0))+82])
+			if t9 != 0 {
+				goto l5
 			}
 		}
 	l1:
-		v4 = i32(0)
-		t9 := int32(mem[uint32(v2+i32(162))])
-		if t9 == 0 {
+		{
+			t10 := int32(load32(mem, uint64(uint32(v0))+56))
+			if t10&(v5^i32(-1)) == 0 {
+				goto l6
+			}
+			v10 = i32(1)
+			t11 := int32(load32(mem, uint64(uint32(v3))+208))
+			v8 = t11
+			t12 := int32(load32(mem, uint64(uint32(v8))+84))
+			v11 = t12 & v5
+			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+			t13 := int32(mem[uint32(v8+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t13) {
+				goto l5
+			}
+			t14 := int32(load32(mem, uint32(v8+i32(88))))
+			v11 = t14
+			if v11 == 0 {
+				goto l6
+			}
+			v10 = i32(1)
+			v11 = v11 & v5
+			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
+			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
+			t15 := int32(mem[uint32(v8+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t15) {
+				goto l5
+			}
+		}
+	l6:
+		{
+			t16 := int32(mem[uint32(v3+i32(162))])
+			if t16 != 0 {
+				goto l7
+			}
+			v10 = i32(0)
+			goto l5
+		}
+	l7:
+		t17 := int64(load64(mem, uint64(uint32(v1))+8))
+		v12 = t17
+		t18 := int64(load64(mem, uint64(uint32(v0))+64))
+		v6 = v12 - t18
+		p19 := v6
+		if uint64(v6) > uint64(v12) {
+			p19 = i64(0)
+		}
+		t20 := int32(load32(mem, uint32(v1)))
+		t21 := int32(load32(mem, uint64(uint32(t20))+32))
+		t22 := int64(load32(mem, uint32(t21+i32(84))))
+		p23 := i32(3)
+		if uint64(p19) < uint64(int64(uint64(t22*i64(1000))>>1)) {
+			p23 = i32(0)
+		}
+		v10 = p23
+	}
+l5:
+	m.___stack_pointer = v2 + i32(320)
+	return v10
+}
+func (m *Module) _rival_on(v0, v1, v2 int32) {
+	var v3, v4, v5, v6 int32
+	var v7, v8, v9 int64
+	var v10 int32
+	var v11 int64
+	t0 := v0
+	v3 = v1 + i32(24)
+	mem := m.memory
+	memory_copy(mem, uint32(t0), uint32(v3+v2*i32(288)+i32(104)), uint32(i32(288)))
+	t1 := m._rlk_holder_nodes(v3, v2)
+	mem = m.memory
+	t2 := v0
+	v4 = t1
+	store32(mem, uint64(uint32(t2))+288, uint32(v4))
+	v5 = i32(0)
+	t3 := m._rlk_holder_nodes(v3, v2)
+	mem = m.memory
+	v6 = t3
+	t4 := m._rlk_holder_unknown(v3)
+	mem = m.memory
+	v3 = t4
+	mem[uint64(uint32(v0))+313] = byte(i32(0))
+	store32(mem, uint64(uint32(v0))+292, uint32(v6&(v3^i32(-1))))
+	t5 := int32(load32(mem, uint32(v1)))
+	t6 := v0
+	v2 = t5 + v2<<5
+	t7 := int64(load64(mem, uint32(v2+i32(416))))
+	v7 = t7
+	store64(mem, uint64(uint32(t6))+296, uint64(v7))
+	t8 := int64(load64(mem, uint32(v2+i32(424))))
+	t9 := v0
+	v8 = t8
+	store64(mem, uint64(uint32(t9))+304, uint64(v8))
+	v9 = i64(0)
+	{
+		t10 := int32(load32(mem, uint32(v1+i32(36))))
+		v10 = t10
+		t11 := int32(load32(mem, uint64(uint32(v10))+64))
+		v3 = t11
+		if v3 == 0 {
 			goto l0
 		}
-		t10 := int64(load64(mem, uint64(uint32(v1))+8))
-		v7 = t10
-		t11 := int64(load64(mem, uint64(uint32(v0))+64))
-		v8 = v7 - t11
-		p12 := v8
-		if uint64(v8) > uint64(v7) {
-			p12 = i64(0)
+		t12 := int64(load32(mem, uint32(v10+i32(20))))
+		t13 := v7
+		v11 = t12 * i64(1000)
+		v9 = t13 - v11
+		p14 := v9
+		if uint64(v9) > uint64(v7) {
+			p14 = i64(0)
 		}
-		t13 := int32(load32(mem, uint32(v1)))
-		t14 := int32(load32(mem, uint64(uint32(t13))+32))
-		t15 := int64(load32(mem, uint32(t14+i32(84))))
-		p16 := i32(3)
-		if uint64(p12) < uint64(int64(uint64(t15*i64(1000))>>1)) {
-			p16 = i32(0)
+		v9 = p14
+		t15 := int32(load32(mem, uint64(uint32(v10))+60))
+		v2 = t15 + i32(336)
+		v6 = i32(1)
+	l4:
+		{
+			{
+				if i32_shr_u(v4, v5)&i32(1) == 0 {
+					goto l1
+				}
+				t16 := int64(load64(mem, uint32(v2+i32(-280))))
+				if uint64(t16) > uint64(v9) {
+					goto l2
+				}
+			}
+		l1:
+			{
+				t17 := int32(load32(mem, uint32(v2+i32(-328))))
+				if t17 != i32(1) {
+					goto l3
+				}
+				t18 := int64(load64(mem, uint32(v2)))
+				if t18 == 0 {
+					goto l2
+				}
+			}
+		l3:
+			v2 = v2 + i32(1560)
+			v5 = v5 + i32(1)
+			var p19 int32
+			if uint32(v5) < uint32(v3) {
+				p19 = 1
+			}
+			v6 = p19
+			if v3 != v5 {
+				goto l4
+			}
 		}
-		v4 = p16
+	l2:
+		p20 := i64(0)
+		if v6&i32(1) != 0 {
+			p20 = v11
+		}
+		v9 = p20
 	}
 l0:
-	return v4
+	t21 := int64(load64(mem, uint32(v1+i32(80))))
+	t22 := int64(load32(mem, uint32(v10+i32(16))))
+	t23 := v0
+	v7 = v8 + t22*i64(1000)
+	p24 := v7
+	if uint64(v7) < uint64(v8) {
+		p24 = i64(-1)
+	}
+	v8 = p24
+	v9 = v8 + v9
+	p25 := v9
+	if uint64(v9) < uint64(v8) {
+		p25 = i64(-1)
+	}
+	var p26 int32
+	if uint64(t21) >= uint64(p25) {
+		p26 = 1
+	}
+	mem[uint64(uint32(t23))+312] = byte(p26)
 }
 func (m *Module) _rlk_term_wake(v0 int32) {
 	var v1 int32
@@ -51240,7 +51307,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn505(v0+i32(224), v3)
+						t60 := m.fn506(v0+i32(224), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -51285,7 +51352,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn505(v0+i32(224), v3)
+					t68 := m.fn506(v0+i32(224), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -51325,7 +51392,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn505(v0+i32(224), v3)
+			t75 := m.fn506(v0+i32(224), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -51337,7 +51404,7 @@ l9:
 		mem[uint64(uint32(v0))+272] = byte(v5)
 	}
 }
-func (m *Module) fn505(v0, v1 int32) int32 {
+func (m *Module) fn506(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -51748,7 +51815,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn505(v0+i32(224), v5)
+			t24 := m.fn506(v0+i32(224), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -56710,7 +56777,7 @@ l1:
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn559(v0 int32) {
+func (m *Module) fn560(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -68795,7 +68862,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn701(v0, v1 int32) {
+func (m *Module) fn702(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -68815,7 +68882,7 @@ func (m *Module) fn701(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(232), t6)
 	}
 }
-func (m *Module) fn702(v0, v1 int32) {
+func (m *Module) fn703(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -68865,7 +68932,7 @@ func (m *Module) fn702(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn703(v0 int32) {
+func (m *Module) fn704(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -71250,7 +71317,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(368), v2)
 }
-func (m *Module) fn721(v0 int32, v1 int64) {
+func (m *Module) fn722(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -74778,7 +74845,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn758(v0, v1, v2 int32) {
+func (m *Module) fn759(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -74857,7 +74924,7 @@ func (m *Module) fn758(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn759(v0, v1, v2 int32) {
+func (m *Module) fn760(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -74908,7 +74975,7 @@ func (m *Module) fn759(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9272))))
 					if t11 != i64(0) {
-						t14 := m.fn760(v0, v3+i32(48))
+						t14 := m.fn761(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -75015,7 +75082,7 @@ func (m *Module) fn759(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn760(v0, v1 int32) int32 {
+func (m *Module) fn761(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -75194,7 +75261,7 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn760(v0, v3)
+				_ = m.fn761(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -75489,7 +75556,7 @@ l3:
 l2:
 	m.___stack_pointer = v2 + i32(1264)
 }
-func (m *Module) fn764(v0, v1, v2 int32) {
+func (m *Module) fn765(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -76633,10 +76700,10 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn780(v0, v1, v2, v3, v4+i32(8))
+	m.fn781(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn780(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn781(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
@@ -76981,7 +77048,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn780(v0, v1, v4, v5, v6+i32(8))
+	m.fn781(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -77017,7 +77084,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn780(v0, v1, v2, v6, v4+i32(8))
+	m.fn781(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -77958,7 +78025,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn802(v0, v1 int32) {
+func (m *Module) fn803(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -78018,7 +78085,7 @@ func (m *Module) fn802(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn803(v0, v1 int32) {
+func (m *Module) fn804(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -78081,7 +78148,7 @@ func (m *Module) fn803(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn804(v0 int32) {
+func (m *Module) fn805(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -78810,7 +78877,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(284)), uint32(i32(159)))
 }
-func (m *Module) fn809(v0 int32, v1 int64) {
+func (m *Module) fn810(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -83915,7 +83982,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p9 = i32(2)
 				}
-				m.fn849(t10, t11, p9, v2+i32(4))
+				m.fn850(t10, t11, p9, v2+i32(4))
 				mem = m.memory
 				if v4 == v3 {
 					goto l1
@@ -83990,7 +84057,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+2580, uint32(t7))
 	m._dial(v2)
 }
-func (m *Module) fn849(v0, v1, v2, v3 int32) {
+func (m *Module) fn850(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(208)
@@ -84209,7 +84276,7 @@ l0:
 	store32(mem, uint64(uint32(v2))+212, uint32(i32(0)))
 	m._redisAsyncFree(v2)
 }
-func (m *Module) fn853(v0, v1 int32) {
+func (m *Module) fn854(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -84350,7 +84417,7 @@ func (m *Module) fn853(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn854(v0, v1 int32) {
+func (m *Module) fn855(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -84480,7 +84547,7 @@ func (m *Module) fn854(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn855(v0 int32) {
+func (m *Module) fn856(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(224)
@@ -84610,7 +84677,7 @@ func (m *Module) fn855(v0 int32) {
 					p29 = v0
 				}
 				store32(mem, uint64(uint32(t30))+8, uint32(p29))
-				m.fn849(v2, i32(0), i32(3), v1+i32(4))
+				m.fn850(v2, i32(0), i32(3), v1+i32(4))
 				mem = m.memory
 			}
 		l11:
@@ -84646,7 +84713,7 @@ func (m *Module) fn855(v0 int32) {
 				if uint32(v0+i32(-5)) < uint32(i32(-3)) {
 					p37 = i32(2)
 				}
-				m.fn849(t38, t39, p37, v1+i32(212))
+				m.fn850(t38, t39, p37, v1+i32(212))
 				mem = m.memory
 				if v5 == v0 {
 					goto l0
@@ -84675,9 +84742,9 @@ l0:
 	m.___stack_pointer = v1 + i32(224)
 }
 func (m *Module) _on_long_reply(v0, v1, v2 int32) {
-	m.fn857(v0, v1, v2)
+	m.fn858(v0, v1, v2)
 }
-func (m *Module) fn857(v0, v1, v2 int32) {
+func (m *Module) fn858(v0, v1, v2 int32) {
 	var v3, v4, v5, v6, v7, v8 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
@@ -84969,7 +85036,7 @@ func (m *Module) fn857(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t53 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn858(v2, t53+i32(8788))
+			m.fn859(v2, t53+i32(8788))
 			mem = m.memory
 			goto l0
 		default:
@@ -84978,7 +85045,7 @@ func (m *Module) fn857(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(load32(mem, uint64(uint32(v2))+1544))
-			m.fn858(v2, t55+i32(8788))
+			m.fn859(v2, t55+i32(8788))
 			mem = m.memory
 			m._close_connection(v2)
 			mem = m.memory
@@ -85003,7 +85070,7 @@ func (m *Module) fn857(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(512)
 }
-func (m *Module) fn858(v0, v1 int32) {
+func (m *Module) fn859(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -90271,7 +90338,7 @@ func (m *Module) Xclose() {
 	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+82900))
 	_ = m._redlock_client_close(t0, i32(172), i32(0))
 }
-func (m *Module) fn927(v0, v1, v2, v3 int32) {
+func (m *Module) fn928(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
@@ -90280,7 +90347,7 @@ func (m *Module) Xdrain(v0 int32) int32 {
 	t2 := m._rlk_error_of_status(i32(81872), t1)
 	return t2
 }
-func (m *Module) fn929(v0, v1, v2, v3 int32) {
+func (m *Module) fn930(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -90849,7 +90916,7 @@ l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn943(v0, v1, v2, v3 int32) {
+func (m *Module) fn944(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -90890,7 +90957,7 @@ func (m *Module) fn943(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn944(v0, v1, v2, v3 int32) {
+func (m *Module) fn945(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -90917,7 +90984,7 @@ func (m *Module) fn944(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn945(v0, v1, v2, v3 int32) {
+func (m *Module) fn946(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -91058,7 +91125,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn947(v0, v1, v2, v3 int32) {
+func (m *Module) fn948(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -91094,7 +91161,7 @@ func (m *Module) fn947(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn948(v0, v1, v2, v3 int32) {
+func (m *Module) fn949(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -91141,7 +91208,7 @@ func (m *Module) fn948(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn949(v0, v1, v2, v3 int32) {
+func (m *Module) fn950(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -92321,7 +92388,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(183))
 }
-func (m *Module) fn1006(v0 int32) {
+func (m *Module) fn1007(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -92727,7 +92794,7 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		m._rlk_timer_stop(t5+i32(376), i32(81712))
 	}
 }
-func (m *Module) fn1037(v0 int32, v1 int64) {
+func (m *Module) fn1038(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
@@ -97476,7 +97543,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1081(v0 int32) {
+func fn1082(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -97492,7 +97559,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1081(v0)
+		fn1082(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -105130,7 +105197,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1124()
+									m.fn1125()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -105666,7 +105733,7 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1124() {
+func (m *Module) fn1125() {
 	_ = m._fputs(i32(69564), i32(81752))
 	_abort()
 	panic("unreachable")
@@ -108271,11 +108338,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1157(v0, v1 int32) int32 {
+func fn1158(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1157(v0, v1)
+	t0 := fn1158(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
