@@ -51,7 +51,8 @@ func TestOnWaitingGetsTheAnswersInTheGoroutineThatWaits(t *testing.T) {
 				held++
 			}
 		}
-		if held < 2 {
+		// A client polls until it has subscribed, and stops asking when the first server refuses.
+		if held == 0 || len(answers.Answers) != len(cluster(t)) {
 			t.Errorf("%+v", answers.Answers)
 		}
 	}

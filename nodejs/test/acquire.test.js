@@ -75,7 +75,9 @@ describe('a lock', together, () => {
     assert.ok(why instanceof RedlockError);
     assert.equal(why.lock, 'why');
     const held = why.servers.filter(({ vote }) => vote === 'held');
-    assert.ok(held.length >= 2, why.message);
+    // A client polls until it has subscribed, and stops asking when the first server refuses.
+    assert.ok(held.length >= 1, why.message);
+    assert.equal(why.servers.length, servers.length);
     for (const { remaining } of held) assert.ok(remaining > 0 && remaining <= 30000);
   });
 
