@@ -65,8 +65,11 @@ def test_steps_and_growth(testbed):
 
 def test_contention(testbed):
     for who in ("polling", "contend"):
-        figures = testbed.play(who, "hung1", processes=3, waiters=7, ms=500)
-        assert 1 / 7 <= figures["jain"] <= 1.0001 and figures["wait_p50_us"] > 0, figures
+        # Run for longer than the node timeout, because the first split vote waits for the
+        # hung node.
+        figures = testbed.play(who, "hung1", processes=3, waiters=7, ms=1500)
+        # The index is at least 1 / 7, and is printed with six digits.
+        assert 0.1428 <= figures["jain"] <= 1.0001 and figures["wait_p50_us"] > 0, figures
 
 
 def test_saturated_locks_and_semaphores_stay_within_their_limits(testbed: Testbed) -> None:
