@@ -16,6 +16,10 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "test/support"))
+
+import mutant_patches  # noqa: E402
+
 PATCHES = ROOT / "test/sim/mutants"
 SOURCES = ("cli", "include", "lib", "test/sim")
 SCENES, CHAOS = PROGRAMS = ("test/sim/test_sim_scenes", "test/sim/test_sim_chaos")
@@ -42,12 +46,7 @@ class MutantBuilder:
         """Put both programs into ROOM, an empty directory."""
         for top in SOURCES:
             shutil.copytree(ROOT / top, room / top)
-        patch = PATCHES / f"{name}.patch"
-        command = ["patch", "-p1", "-i", patch]
-        done = subprocess.run(command, cwd=room, capture_output=True, text=True)
-        if done.returncode != 0:
-            sys.exit(f"{name}: the patch no longer applies: {done.stdout}{done.stderr}")
-        changed = re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(encoding="utf-8"), re.MULTILINE)
+        changed = mutant_patches.apply(PATCHES / f"{name}.patch", room)
         changed = {self.up + path for path in changed}
         objects = [block[0].rstrip(":") for block in self.parts if changed.intersection(block)]
         for output in objects:

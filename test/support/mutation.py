@@ -11,6 +11,8 @@ import sys
 import tempfile
 import time
 
+import mutant_patches
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
@@ -43,9 +45,8 @@ class Copy:
         (self.tree / "build-hiredis").symlink_to(ROOT / "build-hiredis")
         do("meson", "setup", self.build, self.tree, *options, cwd=room)
 
-    def apply(self, patch, *options):
-        do("patch", "-p1", "--batch", *options, "-i", patch, cwd=self.tree)
-        # The build does not read the .lua files, which the patch may have changed.
+    def generate(self):
+        # The build does not read the .lua files, which a patch may have changed.
         do(sys.executable, "tools/dev/generate_scripts.py", cwd=self.tree)
 
     def make(self, *targets):
@@ -82,9 +83,11 @@ def main(usage, patches, passes, *options):
                 print(f"{'skipped':>9}        {name}: {why}")
                 continue
             start = time.monotonic()
-            copy.apply(patch)
+            former = mutant_patches.apply(patch, copy.tree)
+            copy.generate()
             passed = passes(copy, *test.split())
-            copy.apply(patch, "--reverse")
+            mutant_patches.write(copy.tree, former)
+            copy.generate()
             survivors += passed or not sound[test]
             verdict = "NOT" if passed else "noticed" if sound[test] else "ALWAYS"
             print(f"{verdict:>9} {time.monotonic() - start:>5.1f}  {name}: {breakage}", flush=True)

@@ -4,7 +4,7 @@ nm = find_program('nm')
 test('includes', python, suite: 'tree', args: [files('check_includes.py'), root])
 test('function length', python, suite: 'tree', env: python_env,
   args: [files('check_function_length.py'), root])
-test('patches', find_program('check_mutant_patches.sh'), suite: 'tree', args: root)
+test('patches', python, suite: 'tree', args: [root / 'test/support/mutant_patches.py', 'check'])
 test('generated version', python, suite: 'tree',
   args: [root / 'tools/dev/generate_version.py', '--check'])
 test('versions', python, suite: 'tree',

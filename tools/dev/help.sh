@@ -97,7 +97,10 @@ With --calm, a majority of the servers stays healthy, and no job may be disturbe
 With --groups, the nodes include Sentinel groups and Clusters, which fail over.
 DETAILS
 		;;
-	mutants) echo "./dev mutants [NAME...]   run all the mutants in test/sim/mutants, or only these" ;;
+	mutants)
+		echo "./dev mutants [NAME...]           run all the mutants in test/sim/mutants, or only these"
+		echo "./dev mutants refresh [NAME...]   adapt the patches in test/*/mutants to the sources"
+		;;
 	fuzz)
 		echo "./dev fuzz [SECONDS] [TARGET...]   fuzz each target for SECONDS (default: 60)"
 		echo "Targets: $(fuzz_targets | xargs)"
