@@ -376,7 +376,9 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 		return;
 	}
 	add_number(args, command->fence);
-	add_number(args, node->born_us);
+	add_number(args, node->switched_us != NULL && *node->switched_us > node->born_us
+				 ? *node->switched_us
+				 : node->born_us);
 	add_number(args, RLK_FENCE_DELTA_US);
 	add_number(args, RLK_FENCE_TTL_MS);
 	add_text(args, command->op == RLK_OP_REPAIR    ? "1"

@@ -36,11 +36,12 @@ struct rlk_wire {
 
 /* What of the node goes into a command. */
 struct rlk_wire_node {
-	uint64_t born_us; /* 0: unknown. See lua/enrol.lua. */
-	unsigned loaded;  /* Scripts that its connection has seen: bit = id. */
-	bool text_only;	  /* It has no right to EVALSHA. */
-	bool native;	  /* It has no right to scripts, and does without. */
-	bool tagged;	  /* Its keys have a hash tag of their own. */
+	uint64_t born_us;	     /* 0: unknown. See lua/enrol.lua. */
+	const uint64_t *switched_us; /* Replaces born if it is later; may be NULL. */
+	unsigned loaded;	     /* Scripts that its connection has seen: bit = id. */
+	bool text_only;		     /* It has no right to EVALSHA. */
+	bool native;		     /* It has no right to scripts, and does without. */
+	bool tagged;		     /* Its keys have a hash tag of their own. */
 	/* For commands that are checked: what the node was when it logged in. */
 	const char *incarnation, *incarnation_key;
 };

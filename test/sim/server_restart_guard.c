@@ -2,6 +2,7 @@
  * lib/redis/lua/enrol.lua has a server find out at each log-in. */
 #include <string.h>
 
+#include "core/hash.h"
 #include "core/uptime.h"
 #include "sim.h"
 
@@ -158,6 +159,7 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	struct sim_data *data = &server->data;
 	struct sim_facts facts = sim_server_facts(server);
 	uint64_t now_us = sim_clock_read(&server->clock);
+	uint64_t uptime_s = now_us / 1000000 - server->started_us / 1000000;
 	bool known = data->incarnation[0] != '\0';
 	bool is_deleted = !known && (data->listed > 0 || data->record.born_us != 0);
 	bool knew_this = seen->number != 0 && is_same(&seen->last, &facts.life);
@@ -172,9 +174,11 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	enrolment->history = sim_server_history(server, &log_in);
 	enrolment->node_now_us = now_us;
 	enrolment->born_us = data->born_us;
+	enrolment->ran_us = now_us - rlk_born_by_uptime(0, now_us, uptime_s);
 	if (facts.run_id[0] == '\0') {
-		enrolment->born_us = rlk_born_by_uptime(
-			data->born_us, now_us, now_us / 1000000 - server->started_us / 1000000);
+		enrolment->born_us = rlk_born_by_uptime(data->born_us, now_us, uptime_s);
+	} else if (!server->no_scripts) {
+		enrolment->origin = rlk_hash(1, (const char *)&data->first, sizeof data->first);
 	}
 	server->lost_unseen = false;
 }
