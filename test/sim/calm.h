@@ -37,7 +37,6 @@ struct calm_worker {
 	uint64_t asking_us;	/* How long the round took that won its lease. */
 	uint64_t free_since_us; /* What it waits for is unused; 0: it is in use. */
 	uint64_t rests_since_us;
-	bool lacks_voters; /* Its lease is at risk for a reason that the manual states. */
 };
 
 struct calm {
