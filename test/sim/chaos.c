@@ -7,11 +7,14 @@
  *   --jobs J      in so many processes; as a rule, one for each processor
  *   --trace       tell all that happens (SIM_TRACE); nodes count from 0, but from 1 where the
  *                 library speaks
- *   --as-it-is    do not shrink the schedule that fails */
+ *   --as-it-is    do not shrink the first schedule that fails
+ *   --stop        stop at the first violation
+ *   --lift NAME   break an assumption: clocks, data, addresses, agreement or witnesses */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -28,8 +31,11 @@ const char *const chaos_troubles[] = {
 struct options {
 	uint64_t seeds, first;
 	unsigned jobs;
-	bool trace, as_it_is;
+	bool trace, as_it_is, stops;
 };
+
+static const char *const assumptions[SIM_ASSUMPTIONS] = {"clocks", "data", "addresses", "agreement",
+							 "witnesses"};
 
 static double started_s;
 static uint64_t wanted;
@@ -53,14 +59,36 @@ static uint64_t default_seeds(void)
 	return chaos_plays_calm ? CALM_SEEDS : chaos_plays_groups ? GROUP_SEEDS : SEEDS;
 }
 
+static _Noreturn void usage(const char *program)
+{
+	fprintf(stderr,
+		"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--as-it-is] [--stop]\n"
+		"  [--calm | --groups] [--lift clocks|data|addresses|agreement|witnesses]\n",
+		program);
+	exit(2);
+}
+
+static void lift(const char *name, const char *program)
+{
+	for (unsigned i = 0; i < SIM_ASSUMPTIONS; i++) {
+		if (strcmp(name, assumptions[i]) == 0) {
+			sim_lifted |= 1U << i;
+			return;
+		}
+	}
+	usage(program);
+}
+
+static const struct option known[] = {
+	{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
+	{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
+	{"as-it-is", no_argument, NULL, 'a'},	 {"calm", no_argument, NULL, 'c'},
+	{"groups", no_argument, NULL, 'g'},	 {"stop", no_argument, NULL, 'x'},
+	{"lift", required_argument, NULL, 'l'},	 {0},
+};
+
 static struct options read_options(int argc, char **argv)
 {
-	static const struct option known[] = {
-		{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
-		{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
-		{"as-it-is", no_argument, NULL, 'a'},	 {"calm", no_argument, NULL, 'c'},
-		{"groups", no_argument, NULL, 'g'},	 {0},
-	};
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
 	struct options options = {
 		.seeds = number_of("SIM_SCHEDULES", 0),
@@ -92,12 +120,14 @@ static struct options read_options(int argc, char **argv)
 		case 'g':
 			chaos_plays_groups = true;
 			break;
+		case 'x':
+			options.stops = true;
+			break;
+		case 'l':
+			lift(optarg, argv[0]);
+			break;
 		default:
-			fprintf(stderr,
-				"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] "
-				"[--as-it-is] [--calm | --groups]\n",
-				argv[0]);
-			exit(2);
+			usage(argv[0]);
 		}
 	}
 	if (options.seeds == 0) {
@@ -111,21 +141,23 @@ static struct options read_options(int argc, char **argv)
 	return options;
 }
 
+/* A terminal gets one line that is rewritten, and a log gets a new line now and then. */
 static void on_progress(const struct chaos_work *work)
 {
 	static double told_s;
+	bool is_terminal = isatty(STDOUT_FILENO);
 	uint64_t done = 0;
 	unsigned i;
 
-	if (!isatty(STDOUT_FILENO) || now_s() < told_s + 0.5) {
+	if (now_s() - started_s < told_s + (is_terminal ? 0.5 : 30)) {
 		return;
 	}
-	told_s = now_s();
+	told_s = now_s() - started_s;
 	for (i = 0; i < work->jobs; i++) {
 		done += work->workers[i].sum.schedules;
 	}
-	printf("\r%" PRIu64 " of %" PRIu64 " schedules, %.0f/s ", done, wanted,
-	       (double)done / (told_s - started_s));
+	printf("%" PRIu64 " of %" PRIu64 " schedules, %.0f/s, %" PRIu64 " violations%s", done,
+	       wanted, (double)done / told_s, work->violations, is_terminal ? " \r" : "\n");
 	fflush(stdout);
 }
 
@@ -147,7 +179,7 @@ static bool reaches_groups(const struct sim_tally *tally)
 	       tally->stand_ins > 0;
 }
 
-static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
+static void report(const struct chaos_sum *sum, const struct chaos_work *work)
 {
 	const struct sim_tally *tally = &sum->tally;
 	double seconds = now_s() - started_s;
@@ -177,19 +209,32 @@ static void report(const struct chaos_sum *sum, unsigned jobs, bool failed)
 	       " faults\n",
 	       chaos_median(&sum->events_each), chaos_median(&sum->grants_each),
 	       chaos_median(&sum->faults_each));
-	printf("%d violations; %.1f s, %.0f schedules/s in %u process%s\n", failed, seconds,
-	       (double)sum->schedules / seconds, jobs, jobs == 1 ? "" : "es");
+	printf("%" PRIu64 " violations; %.1f s, %.0f schedules/s in %u process%s\n",
+	       work->violations, seconds, (double)sum->schedules / seconds, work->jobs,
+	       work->jobs == 1 ? "" : "es");
+	for (kind = 0; kind < work->kind_count; kind++) {
+		const struct chaos_failure *first = &work->kinds[kind].first;
+
+		printf("%8" PRIu64 ", first in seed %" PRIu64 ": %s\n", work->kinds[kind].count,
+		       first->seed, first->text);
+	}
 }
 
 static void name_failure(FILE *to, const struct chaos_failure *failure)
 {
 	fprintf(to, "VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
 		(double)failure->at_us / 1000, failure->text);
-	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace\n",
+	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace",
 		chaos_plays_calm     ? " --calm"
 		: chaos_plays_groups ? " --groups"
 				     : "",
 		failure->seed);
+	for (unsigned i = 0; i < SIM_ASSUMPTIONS; i++) {
+		if (!sim_assumes((enum sim_assumption)i)) {
+			fprintf(to, " --lift %s", assumptions[i]);
+		}
+	}
+	fputc('\n', to);
 }
 
 int main(int argc, char **argv)
@@ -206,11 +251,12 @@ int main(int argc, char **argv)
 	work->limit = work->next + options.seeds;
 	work->jobs = options.jobs;
 	work->trace = options.trace;
+	work->stops = options.stops;
 	failure = chaos_work_all(work, on_progress);
 	for (i = 0; i < options.jobs; i++) {
 		chaos_sum_add(&sum, &work->workers[i].sum);
 	}
-	report(&sum, options.jobs, failure != NULL);
+	report(&sum, work);
 	if (failure != NULL) {
 		name_failure(stdout, failure);
 		if (!options.as_it_is) {

@@ -1,7 +1,8 @@
 /* chaos_workers.c - plays schedules in processes of their own, each of which ends at a failure.
  *
- * A schedule depends on its seed alone, so it does not matter which process plays it. The failure
- * that is reported is that of the smallest seed, even if another one failed first. */
+ * A schedule depends on its seed alone, so it does not matter which process plays it. After a
+ * failure, a new process goes on with the next seed. Each kind of failure is reported with its
+ * smallest seed, even if another one failed first. */
 #include "chaos_workers.h"
 
 #include <signal.h>
@@ -175,7 +176,6 @@ static void note(struct chaos_sum *sum)
 	uint64_t faults = 0;
 	unsigned kind;
 
-	sum->schedules++;
 	sum->events += sim->event_count;
 	sum->acts += chaos->acts;
 	tally_add(&sum->tally, &sim->tally);
@@ -201,6 +201,7 @@ void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tap
 		setenv("SIM_TRACE", "1", 1);
 	}
 	worker->seed = seed;
+	worker->sum.schedules++;
 	signal(SIGABRT, on_signal);
 	signal(SIGSEGV, on_signal);
 	signal(SIGPROF, on_signal);
@@ -224,19 +225,35 @@ void chaos_work_within(unsigned seconds)
 
 static void work(struct chaos_work *work, struct chaos_worker *worker)
 {
-	uint64_t seed, end;
-
 	for (;;) {
-		seed = atomic_fetch_add(&work->next, BLOCK);
-		end = seed + BLOCK;
 		chaos_work_within(STUCK_S);
-		for (; seed < end; seed++) {
-			if (seed >= atomic_load(&work->limit)) {
+		while (worker->next < worker->end) {
+			if (worker->next >= atomic_load(&work->limit)) {
 				return;
 			}
-			chaos_work_one(worker, seed, NULL, work->trace);
+			chaos_work_one(worker, worker->next++, NULL, work->trace);
 		}
+		worker->next = atomic_fetch_add(&work->next, BLOCK);
+		worker->end = worker->next + BLOCK;
 	}
+}
+
+static pid_t start(struct chaos_work *all, struct chaos_worker *worker)
+{
+	pid_t pid;
+
+	worker->failure.happened = false;
+	fflush(NULL);
+	pid = fork();
+	if (pid < 0) {
+		perror("fork");
+		exit(EXIT_FAILURE);
+	}
+	if (pid == 0) {
+		work(all, worker);
+		exit(EXIT_SUCCESS); /* Where leaks are looked for, this is the moment. */
+	}
+	return pid;
 }
 
 bool chaos_work_over(struct chaos_worker *worker, int status)
@@ -251,44 +268,62 @@ bool chaos_work_over(struct chaos_worker *worker, int status)
 	return failure->happened;
 }
 
-static void stop_at(struct chaos_work *work, struct chaos_worker *worker, int status)
+/* If the table is full, its last entry counts all further kinds. */
+static void count(struct chaos_work *work, const struct chaos_failure *failure)
 {
-	if (chaos_work_over(worker, status) && worker->failure.seed < atomic_load(&work->limit)) {
-		atomic_store(&work->limit, worker->failure.seed);
+	struct chaos_kind *kind = work->kinds;
+
+	while (kind < &work->kinds[CHAOS_KINDS_MAX - 1] && kind->count > 0 &&
+	       strcmp(kind->first.kind, failure->kind) != 0) {
+		kind++;
 	}
+	if (kind->count == 0 || failure->seed < kind->first.seed) {
+		kind->first = *failure;
+	}
+	work->kind_count += kind->count++ == 0;
+	work->violations++;
+	if (work->stops && failure->seed < atomic_load(&work->limit)) {
+		atomic_store(&work->limit, failure->seed);
+	}
+}
+
+/* Returns the process that does the worker's job from now on, or 0 if it is done. */
+static pid_t tend(struct chaos_work *all, struct chaos_worker *worker, pid_t pid)
+{
+	int status = 0;
+
+	if (pid == 0 || waitpid(pid, &status, WNOHANG) == 0) {
+		return pid;
+	}
+	if (!chaos_work_over(worker, status)) {
+		return 0;
+	}
+	count(all, &worker->failure);
+	return worker->next < atomic_load(&all->limit) ? start(all, worker) : 0;
 }
 
 const struct chaos_failure *chaos_work_all(struct chaos_work *all,
 					   void (*progress)(const struct chaos_work *work))
 {
-	const struct timespec moment = {.tv_nsec = 10000000};
+	const struct timespec moment = {.tv_nsec = 2000000};
 	const struct chaos_failure *first = NULL, *failure;
 	pid_t pids[CHAOS_JOBS_MAX] = {0};
 	unsigned i, running = all->jobs;
-	int status;
 
-	fflush(NULL);
 	for (i = 0; i < all->jobs; i++) {
-		pids[i] = fork();
-		if (pids[i] == 0) {
-			work(all, &all->workers[i]);
-			exit(EXIT_SUCCESS); /* Where leaks are looked for, this is the moment. */
-		}
+		pids[i] = start(all, &all->workers[i]);
 	}
 	while (running > 0) {
 		nanosleep(&moment, NULL);
-		for (i = 0; i < all->jobs; i++) {
-			if (pids[i] != 0 && waitpid(pids[i], &status, WNOHANG) != 0) {
-				stop_at(all, &all->workers[i], status);
-				pids[i] = 0;
-				running--;
-			}
+		for (running = i = 0; i < all->jobs; i++) {
+			pids[i] = tend(all, &all->workers[i], pids[i]);
+			running += pids[i] != 0;
 		}
 		progress(all);
 	}
-	for (i = 0; i < all->jobs; i++) {
-		failure = &all->workers[i].failure;
-		if (failure->happened && (first == NULL || failure->seed < first->seed)) {
+	for (i = 0; i < all->kind_count; i++) {
+		failure = &all->kinds[i].first;
+		if (first == NULL || failure->seed < first->seed) {
 			first = failure;
 		}
 	}

@@ -8,6 +8,7 @@
 
 #define CHAOS_JOBS_MAX 64
 #define CHAOS_BUCKETS 1024
+#define CHAOS_KINDS_MAX 128
 
 /* How many schedules had about so many of something. */
 struct chaos_spread {
@@ -31,7 +32,8 @@ struct chaos_failure {
 
 /* Of one process; shared with the one that started it. */
 struct chaos_worker {
-	uint64_t seed; /* Of the schedule it plays. */
+	uint64_t seed;	    /* Of the schedule it plays. */
+	uint64_t next, end; /* The seeds that it has taken and not begun. */
 	struct chaos_sum sum;
 	struct chaos_failure failure;
 };
@@ -40,8 +42,15 @@ struct chaos_work {
 	_Atomic uint64_t next;	/* The next seed that no process has taken. */
 	_Atomic uint64_t limit; /* Seeds from here on need not be played. */
 	bool trace;
+	bool stops; /* At the first violation. */
 	unsigned jobs;
 	struct chaos_worker workers[CHAOS_JOBS_MAX];
+	uint64_t violations;
+	unsigned kind_count;
+	struct chaos_kind {
+		uint64_t count;
+		struct chaos_failure first; /* The one with the smallest seed. */
+	} kinds[CHAOS_KINDS_MAX];
 };
 
 /* Play calm schedules (calm.h) instead of the ordinary ones? */

@@ -20,7 +20,7 @@ def shrink(builder, mutant):
     """(Why it is wrong, or None; what was said.)"""
     with tempfile.TemporaryDirectory(prefix=f"{mutant}.", dir=builder.build) as room:
         builder.break_rule(mutant, pathlib.Path(room))
-        command = [f"{room}/{CHAOS}", "--seeds", "20000"]
+        command = [f"{room}/{CHAOS}", "--stop", "--seeds", "20000"]
         done = subprocess.run(command, capture_output=True, text=True)
     said = done.stdout
     violation = re.search(r"VIOLATION in seed \d+ at .*? ms: (.*)", said)

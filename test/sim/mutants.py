@@ -46,7 +46,7 @@ class Lab:
 
     def by_chaos(self, room, schedules, name=""):
         """(Schedules that it took, or None; what was found.)"""
-        options = f"--as-it-is --jobs 1 --seeds {schedules} --seed {self.seed}".split()
+        options = f"--as-it-is --stop --jobs 1 --seeds {schedules} --seed {self.seed}".split()
         kind = {"CALM": ["--calm"], "GROUP": ["--groups"]}.get(name.partition("_")[0], [])
         text = run(room / CHAOS, *options, *kind)
         if text is None:

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <check.h>
 
+#include "assumptions.h"
 #include "core/lock.h"
 #include "core/parts.h"
 #include "core/taken.h"

@@ -8,6 +8,7 @@
 #include "job.h"
 
 struct sim *sim;
+unsigned sim_lifted;
 void (*sim_failed)(const char *kind, const char *text);
 
 /* ---- Clocks ---------------------------------------------------------------------------------- */
