@@ -18,16 +18,19 @@ ear_dep = declare_dependency(
 # A real server, and a simulated node to which the same happens.
 twin_dep = declare_dependency(
   link_with: static_library('live_twin', 'twin.c', 'twin_keys.c', 'twin_play.c',
+    'twin_scripts.c',
     dependencies: [sim_dep, live_support_dep],
     override_options: unoptimized),
   dependencies: [sim_dep, live_support_dep])
 
 # Those that depend on what kind of server it is, and on its version.
-by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'early_votes', 'login',
-  'queue_acl', 'restart_guard_vs_sim', 'shared', 'without_scripts', 'without_scripts_handover']
+by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'early_votes',
+  'login', 'queue_acl', 'restart_guard_vs_sim', 'shared', 'term_vs_sim',
+  'without_scripts', 'without_scripts_handover']
 
 needs = {
-  'restart_guard_vs_sim': {'dependencies': [sim_dep, live_support_dep]},
+  'restart_guard_vs_sim': {'dependencies': twin_dep},
+  'term_vs_sim': {'dependencies': twin_dep},
   'subscribe': {'dependencies': [ear_dep, live_support_dep]},
   # It also calls the private functions that the bindings use.
   'permit_handle': {'dependencies': [redlock_deps, live_support_dep],
@@ -52,8 +55,8 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'clos
     'queue_acl',
     'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
     'scripts_gone', 'semaphore', 'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
-    'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'two_lists', 'unless_held',
-    'url', 'wakeups', 'warnings', 'without_scripts', 'without_scripts_handover']
+    'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'term_vs_sim', 'two_lists',
+    'unless_held', 'url', 'wakeups', 'warnings', 'without_scripts', 'without_scripts_handover']
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,

@@ -8,6 +8,7 @@
  * SCRIPT_SEQUENCES=5000 tries more sequences, SCRIPT_SEED=N begins with that one. */
 #include "../sim/sim.h"
 #include "twin.h"
+#include "twin_scripts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -198,6 +199,9 @@ START_TEST(a_real_server_answers_like_a_simulated_node)
 		if (twin_play(steps, STEPS, native, &done) != NULL) {
 			tell(steps, done, native, seed);
 		}
+	}
+	if (!native && end - first >= SEQUENCES) {
+		twin_assert_compared(twin.server, TWIN_COMMANDS);
 	}
 }
 END_TEST

@@ -6,7 +6,7 @@
  * promotions and old files, as several clients log in, and have to come to the same end. */
 #include "../sim/sim.h"
 #include "redis/script.h"
-#include "rig.h"
+#include "twin_scripts.h"
 
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
@@ -233,6 +233,7 @@ START_TEST(a_real_server_judges_its_memory_like_a_simulated_node)
 			step();
 		}
 	}
+	twin_assert_compared(server, TWIN_RESTART_GUARD);
 	forget();
 	rig_close();
 }

@@ -42,22 +42,37 @@ static void begin_term(struct sim_server *server, uint64_t epoch, uint64_t since
 	memcpy(server->data.term.run_id, server->run_id, sizeof server->run_id);
 }
 
-bool sim_term_enrol(struct sim_server *server, uint64_t epoch, struct rlk_enrolment *enrolment)
+bool sim_term_script(struct sim_server *server, uint64_t epoch, bool admits,
+		     struct rlk_enrolment *enrolment)
 {
 	const struct sim_view *own = &server->group->witnesses[server->host].views[server->slot];
-	const struct sim_term *term = &server->data.term;
+	struct sim_term *term = &server->data.term;
+	bool goes_on = is_same_reign(server, epoch);
+	bool is_first = goes_on || term->since_us == 0;
 
 	if (server->replica || (server->group->kind == SIM_CLUSTER && own->epoch != epoch)) {
 		return false;
 	}
-	if (!is_same_reign(server, epoch) || term->born_us != server->data.born_us) {
+	if (!goes_on || term->born_us != server->data.born_us ||
+	    term->since_us > enrolment->node_now_us) {
 		begin_term(server, epoch, enrolment->node_now_us);
 		sim_note("node %u begins a term in epoch %" PRIu64, server->index, epoch);
 		sim->tally.terms++;
 	}
+	term->epoch = epoch;
+	if (admits && is_first && !term->admitted) {
+		term->admitted = true;
+		term->has_moved =
+			false; /* The script writes the marker whenever the term changes. */
+	}
 	enrolment->term_us = term->since_us;
 	enrolment->term_admitted = term->admitted;
 	return true;
+}
+
+bool sim_term_enrol(struct sim_server *server, uint64_t epoch, struct rlk_enrolment *enrolment)
+{
+	return sim_term_script(server, epoch, false, enrolment);
 }
 
 static bool is_confirmed(const struct sim_group *group, unsigned slot)
@@ -77,19 +92,17 @@ bool sim_group_admit(struct sim_group *group, unsigned slot)
 	const struct sim_word_given word = {
 		rlk_key_life_us(sim->config.max_ttl_ms, sim->config.drift_ppm),
 		RLK_ADMITTED_AGE_US};
-	uint64_t epoch = group->views[slot].epoch;
-	bool is_first = server->data.term.since_us == 0 || is_same_reign(server, epoch);
+	struct rlk_enrolment found = {.node_now_us = sim_clock_read(&server->clock)};
 	struct sim_seen seen = {.number = 0};
 
 	if (!server->up || !is_confirmed(group, slot) ||
-	    sim_server_admit(server, &facts, &seen, &word) != SIM_ADMITTED) {
+	    sim_server_admit(server, &facts, &seen, &word) != SIM_ADMITTED ||
+	    !sim_term_script(server, group->views[slot].epoch, true, &found)) {
 		return false;
 	}
 	sim_note("node %u is admitted", server->index);
-	begin_term(server, epoch, sim_clock_read(&server->clock));
-	server->data.term.admitted = is_first;
-	sim->tally.admitted += is_first;
-	return is_first;
+	sim->tally.admitted += found.term_admitted;
+	return found.term_admitted;
 }
 
 /* ---- Roles ----------------------------------------------------------------------------------- */

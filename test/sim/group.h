@@ -89,7 +89,10 @@ void sim_group_join(struct sim_group *group, unsigned machine);
 void sim_group_forget(struct sim_group *group, unsigned machine);
 /* What "redlock admit" does. Returns whether the master's term is admitted. */
 bool sim_group_admit(struct sim_group *group, unsigned slot);
-/* The term script. Returns false if it fails. */
+/* The term script, at the node_now_us of @enrolment. Returns false if it fails. */
+bool sim_term_script(struct sim_server *server, uint64_t epoch, bool admits,
+		     struct rlk_enrolment *enrolment);
+/* The same for an ordinary login, which admits nothing. */
 bool sim_term_enrol(struct sim_server *server, uint64_t epoch, struct rlk_enrolment *enrolment);
 
 /* witness.c: the clients' side. */
