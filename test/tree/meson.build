@@ -5,6 +5,8 @@ test('includes', python, suite: 'tree', args: [files('check_includes.py'), root]
 test('function length', python, suite: 'tree', env: python_env,
   args: [files('check_function_length.py'), root])
 test('patches', python, suite: 'tree', args: [root / 'test/support/mutant_patches.py', 'check'])
+test('refreshing patches', python, suite: 'tree', env: python_env,
+  args: files('check_mutant_refresh.py'))
 test('generated version', python, suite: 'tree',
   args: [root / 'tools/dev/generate_version.py', '--check'])
 test('versions', python, suite: 'tree',
