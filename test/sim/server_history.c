@@ -115,7 +115,7 @@ void sim_wipe(unsigned node, enum sim_wipe how)
 
 	sim_note("node %u is wiped, way %d", node, (int)how);
 	/* A server to which no client has ever logged in has no locks to lose. */
-	if (server->statistics.log_ins > 0 || server->data.incarnation[0] != '\0') {
+	if (counted->log_ins > 0 || kept.born_us != 0 || kept.listed > 0) {
 		sim_lose_data(node);
 	}
 	server->wipes++;
@@ -126,6 +126,7 @@ void sim_wipe(unsigned node, enum sim_wipe how)
 	} else if (how == SIM_DELETION) {
 		memset(kept.keys, 0, sizeof kept.keys);
 		kept.incarnation[0] = '\0';
+		kept.born_us = 0;
 		server->data = kept;
 	}
 }

@@ -63,7 +63,7 @@ static void list_life(struct sim_data *data, const struct sim_life *life, bool g
 static bool judge(struct sim_data *data, const struct sim_facts *facts, const struct sim_seen *seen,
 		  uint64_t now_us)
 {
-	bool known = data->incarnation[0] != '\0';
+	bool known = data->born_us != 0;
 	bool whole = strcmp(data->incarnation, facts->run_id) == 0 ||
 		     (data->synced && facts->synced && facts->loaded_all);
 	bool goes_on =
@@ -92,7 +92,7 @@ bool sim_data_enrol(struct sim_data *data, const struct sim_facts *facts, struct
 {
 	bool goes_on;
 
-	if (facts->run_id[0] == '\0' && data->incarnation[0] != '\0') {
+	if (facts->run_id[0] == '\0' && data->born_us != 0) {
 		return true; /* Which process it is cannot be told. */
 	}
 	goes_on = judge(data, facts, seen, now_us);
@@ -105,7 +105,7 @@ enum sim_admission sim_data_admit(struct sim_data *data, const struct sim_facts 
 				  uint64_t now_us)
 {
 	struct sim_data judged = *data;
-	bool known = data->incarnation[0] != '\0';
+	bool known = data->born_us != 0;
 	bool changed = known && is_another_life(data, &facts->life);
 	bool goes_on = judge(&judged, facts, seen, now_us);
 
@@ -153,6 +153,12 @@ enum sim_admission sim_server_admit(struct sim_server *server, const struct sim_
 	return sim_data_admit(&server->data, facts, seen, word, sim_clock_read(&server->clock));
 }
 
+/* A time in the future counts as now. */
+static uint64_t born_at(const struct sim_data *data, uint64_t now_us)
+{
+	return data->born_us < now_us ? data->born_us : now_us;
+}
+
 void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t heard_ago_us,
 		      struct rlk_enrolment *enrolment)
 {
@@ -165,7 +171,7 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	bool knew_this = seen->number != 0 && is_same(&seen->last, &facts.life);
 	struct sim_log_in log_in = {
 		.is_rewound = is_deleted || has_gone_back(data, seen) || knew_this,
-		.was_us = known ? data->born_us : 0,
+		.was_us = born_at(data, now_us),
 		.knew_another = seen->number != 0 && !knew_this,
 		.heard_ago_us = heard_ago_us,
 	};
@@ -173,10 +179,10 @@ void sim_server_enrol(struct sim_server *server, struct sim_seen *seen, uint64_t
 	log_in.goes_on = sim_data_enrol(data, &facts, seen, now_us);
 	enrolment->history = sim_server_history(server, &log_in);
 	enrolment->node_now_us = now_us;
-	enrolment->born_us = data->born_us;
+	enrolment->born_us = born_at(data, now_us);
 	enrolment->ran_us = now_us - rlk_born_by_uptime(0, now_us, uptime_s);
 	if (facts.run_id[0] == '\0') {
-		enrolment->born_us = rlk_born_by_uptime(data->born_us, now_us, uptime_s);
+		enrolment->born_us = rlk_born_by_uptime(enrolment->born_us, now_us, uptime_s);
 	} else if (!server->no_scripts) {
 		enrolment->origin = rlk_hash(1, (const char *)&data->first, sizeof data->first);
 	}
