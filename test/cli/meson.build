@@ -25,7 +25,7 @@ if have_cli and pytest.found()
   # Those that take longest come first.
   foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
       'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
-      'sentinel_and_shards', 'stopping', 'wrappers', 'survivors',
+      'sentinel_and_shards', 'stopping', 'wrappers', 'survivors', 'switch',
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
       'run_without_command', 'status', 'status_output', 'two_lists', 'recipes', 'three_voters']
     test('cli ' + theme, pytest,

@@ -2,13 +2,16 @@
 
 import os
 import re
+import time
 
 import pytest
 
+from addresses import Address
 from connections import (
     PERSISTENT, assert_works, invalid, reads_once, refusal, write)
 from processes import until
-from servers import count
+from program import fails
+from servers import DURABLE, INCARNATION, count
 
 
 @pytest.fixture
@@ -143,3 +146,64 @@ def test_the_longest_ttl_of_the_settings_limits_the_program(start, server):
     program = start(REDLOCK_CONFIG=path)
     for text in invalid(program.open, ttl=30000), invalid(program.open().acquire, "a", ttl=30000):
         assert re.search(r"(?i)ttl.*\b30.*max.?ttl", text)
+
+
+# ---- Addresses that pass to other servers --------------------------------------------------------
+
+
+def used_servers(new_servers, number, *configuration):
+    """Servers that were first used an hour ago."""
+    servers = new_servers(number, *configuration)
+    for server in servers:
+        run_id = server.ask("GET", INCARNATION).split(":")[0]
+        server.ask("SET", INCARNATION, f"{run_id}:{int((time.time() - 3600) * 1e6)}:0")
+    return servers
+
+
+@pytest.mark.parametrize("may_change", [False, True])
+def test_a_client_that_sees_a_switch_waits_but_stops_no_other(program, new_servers, may_change):
+    blue, green = used_servers(new_servers, 2)
+    address = Address(blue)
+    holder, waiter = (
+        program.open([address.url], node_may_change=may_change, **PERSISTENT) for _ in range(2))
+    lock = holder.acquire("job", ttl=60000)
+    assert_works(waiter)
+    incarnation = green.ask("GET", INCARNATION)
+    address.switch(green)
+    for client in holder, waiter:
+        refusal(client, r"replaced node, votes in \d+ s \(its address .* other data\)")
+    with fails("ENOQUORUM"):
+        waiter.peek("job")
+    lock.extend()
+    assert green.ask("EXISTS", "job") and green.ask("GET", INCARNATION) == incarnation
+    assert_works(program.open([green.url], node_may_change=may_change, **PERSISTENT))
+
+
+def test_fencing_tokens_grow_across_a_switch(program, new_servers):
+    blue, green = used_servers(new_servers, 2)
+    address = Address(blue)
+    client = program.open([address.url], ttl=1000, max_ttl=1000, **PERSISTENT)
+    client.acquire("first", wait=20000)
+    # Blue would grant this token to a client whose clock is ahead.
+    highest = int((time.time() + 59) * 1e6)
+    address.switch(green)
+    assert client.acquire("job", fence=True, wait=20000).fence > highest
+
+
+def test_a_durable_restart_is_no_switch(program, new_servers):
+    [server] = used_servers(new_servers, 1, *DURABLE)
+    client = program.open([server.url], **PERSISTENT)
+    assert_works(client)
+    server.restart()
+    assert_works(client)
+
+
+def test_a_detour_to_another_server_of_the_list_is_no_switch(program, new_servers):
+    first, second = used_servers(new_servers, 2)
+    address = Address(first)
+    client = program.open([address.url, second.url], **PERSISTENT)
+    assert_works(client)
+    address.switch(second)
+    refusal(client, "same server as node")
+    address.switch(first)
+    assert_works(client)

@@ -16,7 +16,7 @@
 
 /* ---- A DNS of our own ------------------------------------------------------------------------ */
 
-enum dns { ANSWERS, HANGS, FAILS, HAS_NO_SUCH_NAME };
+enum dns { ANSWERS, HANGS, FAILS, HAS_NO_SUCH_NAME, HAS_MOVED };
 
 static pthread_mutex_t guard = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -81,6 +81,8 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
 			return EAI_AGAIN;
 		case HAS_NO_SUCH_NAME:
 			return EAI_NONAME;
+		case HAS_MOVED:
+			return real("127.0.0.2", service, hints, list);
 		default:
 			break;
 		}
@@ -235,6 +237,23 @@ RIG_TEST(a_name_that_does_not_exist_any_more_leads_nowhere, five_nodes)
 	wait_for_words("cannot resolve the name: Temporary failure");
 	set_dns(ANSWERS);
 	rig_wait_up(rig.client, 5);
+}
+
+static void one_node_with_two_addresses(void)
+{
+	rig_open(1, &(struct server_options){.acl = "bind 127.0.0.1 127.0.0.2"});
+}
+
+RIG_TEST(a_new_ip_address_of_the_same_server_starts_no_guard, one_node_with_two_addresses)
+{
+	name_nodes(1);
+	rig_connect();
+	loop_run_ms(&rig.loop, 2000); /* Its uptime now shows that it has not just restarted. */
+	set_dns(HAS_MOVED);
+	break_connections();
+	rig_wait_up(rig.client, 1);
+	rig_expect_works();
+	set_dns(ANSWERS);
 }
 
 /* Its server is a replica now, and the master has the same port at the name's second address. */
