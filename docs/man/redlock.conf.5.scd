@@ -73,7 +73,8 @@ seconds, not milliseconds.
 
 *node-may-change* = *yes*|*no*
 	Set this to *yes* if another server can take over an address, for example behind a proxy. It
-	also disables early votes; see *redlock*(7). The default is *no*.
+	also disables early votes; see *redlock*(7). It does not make it safe to switch an address
+	to another server that has been used before. The default is *no*.
 
 *unseen-failovers* = *accept*|*refuse*
 	Whether to use servers whose failovers cannot be detected, because they do not reveal which
