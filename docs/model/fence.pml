@@ -15,16 +15,12 @@
  *   ADVANCE=n                   attempt 0 hands its lease on n times, under a new
  *                               token: owner is still the same, token above the fence
  *   ANY_ADVANCE                 ... whatever the fence
+ *   REPAIR                      after its success, attempt 0 may give the key to any
+ *                               node without one, which keeps the greater token
+ *   LOWER                       ... or stores that of the repair
  *   EXTEND                      attempt 0 may renew its lease. Checked: not once a
- *                               success after it was complete when it asked
- *   REPAIR                      ... giving the key again to nodes without it
- *   LOOK                        ... unless their fence is above its token
- *   FILL                        attempt 0 may give the key to nodes without it once it has
- *                               a quorum, whatever their fence: to keep others out
- *   FILLED_COUNT                ... and such a node votes for its renewal
- *   OUTBID                      attempt 0 may advance the other nodes to a greater token. If a
- *                               quorum agrees, nodes with a fence up to that vote again
- *   OUTBID_BY_FEW               ... if one node agrees
+ *                               success after it was complete when it asked. With
+ *                               REPAIR, that depends on time: see repair.pml
  *   CRASHES=n                   so many times a node restarts empty
  *   SNAPSHOT                    ... or with an older fence, and no key
  *   CLOCK=n, DELTA=n            a node refuses tokens more than DELTA ahead of its
@@ -76,9 +72,7 @@ byte acquire[A], got[A];
 byte before[A];         /* Greatest token of the successes when it began. */
 byte advance, advanced, next;
 byte extend, extended;
-byte fill, blocks;      /* Nodes that have granted more than its token only keep others out. */
-byte blocked[N];        /* The fence under which they do. */
-byte bid;               /* The token that a quorum has advanced to, for the same lease. */
+bit repairs;            /* Attempt 0 has succeeded, so a repair may be on its way. */
 byte best;              /* Greatest token of any success. */
 byte used;              /* Set of tokens that successes had. */
 
@@ -104,21 +98,10 @@ byte used;              /* Set of tokens that successes had. */
 #else
 #define MAY_ADVANCE(n) (next > fence[n] && NEAR(next, n))
 #endif
-#ifdef LOOK
-#define MAY_REPAIR(n) (token[0] >= fence[n] || bid >= fence[n])
+#ifdef LOWER
+#define MAY_STORE(n) true
 #else
-#define MAY_REPAIR(n) true
-#endif
-
-#ifdef FILLED_COUNT
-#define VOTES(n) true
-#else
-#define VOTES(n) (!(blocks & BIT(n)) || (bid > 0 && blocked[n] <= bid))
-#endif
-#ifdef OUTBID_BY_FEW
-#define BIDDERS 1
-#else
-#define BIDDERS QUORUM
+#define MAY_STORE(n) (token[0] > fence[n] && NEAR(token[0], n))
 #endif
 
 inline success(a, t, since) {
@@ -132,6 +115,9 @@ inline success(a, t, since) {
 	:: else
 	fi;
 	used = used | BIT(t);
+#ifdef REPAIR
+	repairs = repairs || a == 0;
+#endif
 	if :: t > best -> best = t :: else fi
 }
 
@@ -152,7 +138,7 @@ inline run_acquire(a, n) {
 inline run_advance(n) {
 	advance = advance & ~BIT(n);
 	if
-	:: owner[n] == 1 && MAY_ADVANCE(n) && VOTES(n) ->
+	:: owner[n] == 1 && MAY_ADVANCE(n) ->
 		fence[n] = next;
 		advanced = advanced | BIT(n);
 		printf("node %d advances to %d\n", n, next)
@@ -161,39 +147,17 @@ inline run_advance(n) {
 }
 
 /* A node may keep its fence, as it does if the token is too far ahead of its clock.
- * The callers are atomic, because a d_step would always take the first choice. */
-inline store_repair(n) {
-	if :: fence[n] < token[0] -> fence[n] = token[0] :: skip fi
-}
-
-inline run_fill(n) {
-	fill = fill & ~BIT(n);
-	if
-	:: owner[n] == 0 ->
-		owner[n] = 1;
-		if
-		:: fence[n] > token[0] -> blocks = blocks | BIT(n);
-#ifdef OUTBID
-			blocked[n] = fence[n]
-#endif
-		:: else -> store_repair(n)
-		fi;
-		printf("node %d is filled, fence %d\n", n, fence[n])
-	:: else
-	fi
+ * The caller is atomic, because a d_step would always take the first choice. */
+inline run_repair(n) {
+	owner[n] = 1;
+	if :: MAY_STORE(n) -> fence[n] = token[0] :: skip fi;
+	printf("node %d is repaired, fence %d\n", n, fence[n])
 }
 
 inline run_extend(n) {
 	extend = extend & ~BIT(n);
 	if
-	:: owner[n] == 1 && VOTES(n) -> extended = extended | BIT(n); printf("node %d extends\n", n)
-#ifdef REPAIR
-	:: owner[n] == 0 && MAY_REPAIR(n) ->
-		owner[n] = 1;
-		store_repair(n);
-		extended = extended | BIT(n);
-		printf("node %d is repaired, fence %d\n", n, fence[n])
-#endif
+	:: owner[n] == 1 -> extended = extended | BIT(n); printf("node %d extends\n", n)
 	:: else
 	fi
 }
@@ -218,14 +182,14 @@ end:	do
 #if A > 2
 	:: d_step { acquire[2] & BIT(n) -> run_acquire(2, n) }
 #endif
-#if ADVANCE > 0 || defined(OUTBID)
+#if ADVANCE > 0
 	:: d_step { advance & BIT(n) -> run_advance(n) }
 #endif
-#ifdef FILL
-	:: atomic { fill & BIT(n) -> run_fill(n) }
+#ifdef REPAIR
+	:: atomic { repairs && owner[n] == 0 -> run_repair(n) }
 #endif
 #ifdef EXTEND
-	:: atomic { extend & BIT(n) -> run_extend(n) }
+	:: d_step { extend & BIT(n) -> run_extend(n) }
 #endif
 #if CRASHES > 0
 	:: d_step { crashes < CRASHES -> owner[n] = 0; fence[n] = 0; note_birth(n) }
@@ -295,17 +259,6 @@ proctype Attempt(byte a) {
 		d_step { COUNT(advanced) >= QUORUM -> success(0, next, before[0]) }
 	:: break
 	od;
-#endif
-#ifdef FILL
-	if
-	:: a == 0 -> fill = ALL; printf("attempt 0 fills up\n")
-	:: else
-	fi;
-#endif
-#ifdef OUTBID
-	a == 0;
-	atomic { choose(next); advance = ALL; printf("attempt 0 bids %d\n", next) }
-	d_step { COUNT(advanced) >= BIDDERS -> bid = next }
 #endif
 #ifdef EXTEND
 	a == 0;
