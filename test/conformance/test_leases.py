@@ -66,6 +66,23 @@ def test_a_lease_outlasts_its_ttl_if_it_is_extended_or_renewed(client, rival):
             rival.acquire(name, wait=0)
 
 
+def test_a_server_with_a_higher_fencing_token_votes_for_the_holder(client, servers):
+    client.acquire("connected")
+    until(lambda: count(servers, "connected") == 3)
+    servers[2].ask("SET", "job", "loser")
+    lock = client.acquire("job", ttl=60000, fence=True)
+    higher = lock.fence + 10_000_000
+    servers[2].ask("SET", "job:fence", higher)
+    servers[0].end()
+    servers[2].ask("DEL", "job")
+
+    lock.extend()
+    assert int(lock.state().fence) == lock.fence
+    assert [int(server.ask("GET", "job:fence")) for server in servers[1:]] == [lock.fence, higher]
+    lock.release()
+    assert client.acquire("job", fence=True).fence > higher
+
+
 def test_max_hold_ends_a_lease_that_is_renewed(client, servers, rival):
     lock = client.acquire("job", ttl=3000, renew=True, max_hold=4500, alarms=True)
     until(lambda: count(servers, "job") == 3)

@@ -15,6 +15,11 @@ static uint64_t hold_once(struct sim_lock *lock)
 	return fence;
 }
 
+static uint64_t stored_fence(unsigned node)
+{
+	return sim_key_find_or_make(&sim->servers[node], JOB, strlen(JOB))->fence;
+}
+
 static struct sim_lock *fenced_ours(struct sim_client *client)
 {
 	return sim_lock_new(client, JOB,
@@ -115,27 +120,24 @@ TEST(a_client_that_waits_is_told_that_its_token_was_refused)
 	ck_assert_uint_gt(refused, 500);
 }
 
-/* Node 0 has granted a greater token: its owner may have had the lock since, if keys were lost. So
- * neither Alice nor the next lock of her client can do with node 0 and one more. The token is too
- * great to be outbid. */
-TEST(a_key_that_only_keeps_others_out_is_no_vote)
+/* Node 2 is busy when Alice wins, and later grants Bob a greater token. Then node 0 stops. */
+TEST(a_fenced_lease_is_renewed_whenever_a_plain_one_is)
 {
-	struct sim_lock *first, *next;
-	char token[RLK_TOKEN_LEN];
+	struct sim_lock *lock;
+	unsigned fenced;
 
-	scene(3);
-	sim_key_find_or_make(&sim->servers[0], JOB, strlen(JOB))->fence = SIM_WALL_US + 59 * S;
-	first = scene_holding(scene_fenced(alice));
-	ck_assert_uint_eq(scene_keys_after(200 * MS), 3);
-	ck_assert(first->core->attempt->claims[0].blocks);
-	next = scene_waiting(scene_lock_ttl(alice, 30000));
-	scene_stop(1, 2, SIM_KEEPS_ALL);
-	sim_run(5 * MS);
-	ck_assert_int_eq(sim_extended(first), REDLOCK_ENOQUORUM);
-	memcpy(token, first->core->attempt->token, sizeof token);
-	scene_let_go(first);
-	scene_until_had_us(next); /* By an attempt of its own. */
-	ck_assert_mem_ne(next->core->attempt->token, token, sizeof token);
+	for (fenced = 0; fenced < 2; fenced++) {
+		scene(3);
+		scene_taken(2, 3, 60000);
+		lock = scene_holding((fenced ? scene_fenced : scene_lock)(alice));
+		sim_run(3 * S);
+		scene_taken(2, 3, 0);
+		ck_assert_int_eq(sim_acquired(scene_fenced(bob), 0), REDLOCK_EHELD);
+		ck_assert_uint_eq(scene_keys_after(5 * MS), 2);
+		ck_assert_uint_gt(stored_fence(2), sim_fence(lock));
+		scene_stop(0, 1, SIM_KEEPS_ALL);
+		ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+	}
 }
 
 /* ---- One node is down, and the clock of another is ahead ------------------------------------- */
@@ -409,7 +411,7 @@ TEST(an_own_token_is_not_kept_waiting_by_a_node_with_a_token_of_a_time_to_come)
 
 /* ---- Bob has got nodes 3 and 4, with greater tokens than Alice's, and lost; she has the others */
 
-static struct sim_lock *scene_outbid(uint64_t by_us)
+static struct sim_lock *won_below_a_loser(uint64_t by_us)
 {
 	struct sim_lock *lock;
 
@@ -432,7 +434,7 @@ TEST(a_node_that_granted_a_greater_token_to_no_client_keeps_others_out)
 	unsigned i;
 
 	for (i = 0; i < 2; i++) {
-		lock = scene_outbid(by_us[i]);
+		lock = won_below_a_loser(by_us[i]);
 		fence = sim_fence(lock);
 		sim_run(100 * MS);
 		ck_assert_uint_eq(scene_keys_of(lock), 5);
@@ -443,41 +445,38 @@ TEST(a_node_that_granted_a_greater_token_to_no_client_keeps_others_out)
 	}
 }
 
-TEST(and_votes_again_once_the_holder_has_outbid_that_token)
+TEST(a_repaired_node_votes_and_keeps_its_greater_token)
 {
-	struct sim_lock *lock = scene_outbid(10 * S);
-	uint64_t fence = sim_fence(lock);
+	static const uint64_t by_us[] = {10 * S, 59 * S};
+	unsigned i;
 
-	sim_run(100 * MS);
-	ck_assert_uint_ge(sim_key(0, JOB)->fence, sim_key(4, JOB)->fence);
-	scene_stop(0, 2, SIM_KEEPS_ALL);
-	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
-	ck_assert_uint_eq(sim_fence(lock), fence);
+	for (i = 0; i < COUNT(by_us); i++) {
+		struct sim_lock *lock = won_below_a_loser(by_us[i]);
+		uint64_t fence = sim_fence(lock), greater = stored_fence(4);
+
+		ck_assert_uint_gt(greater, fence);
+		scene_stop(0, 2, SIM_KEEPS_ALL);
+		ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
+		ck_assert_uint_eq(sim_fence(lock), fence);
+		ck_assert_uint_eq(stored_fence(2), fence);
+		ck_assert_uint_eq(stored_fence(4), greater);
+	}
 }
 
-TEST(a_bid_needs_a_quorum_of_the_other_nodes)
+/* Nodes 2 to 4 are a quorum without her key, so the greater token may be that of a later holder. */
+TEST(a_repair_does_not_hide_that_a_fenced_lease_may_have_been_taken)
 {
-	struct sim_lock *lock = scene_outbid(10 * S);
+	struct sim_lock *lock = won_below_a_loser(59 * S);
 
-	sim_pause(0);
-	sim_run(100 * MS);
-	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_ADVANCE), 2);
-	ck_assert_int_eq(sim_extended(lock), REDLOCK_ENOQUORUM);
-}
-
-TEST(a_node_that_cannot_be_outbid_does_not_vote_for_the_lesser_token)
-{
-	struct sim_lock *lock = scene_outbid(59 * S);
-
-	sim_run(100 * MS);
 	sim->forgot = true;
 	scene_taken(2, 3, 60000);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_ELOST);
 }
 
-TEST(but_votes_for_the_next_waiter_whose_token_is_greater)
+TEST(a_repaired_node_votes_for_the_next_waiter_too)
 {
-	struct sim_lock *first = scene_outbid(10 * S), *next = scene_waiting(scene_fenced(alice));
+	struct sim_lock *first = won_below_a_loser(10 * S);
+	struct sim_lock *next = scene_waiting(scene_fenced(alice));
 
 	sim_run(100 * MS);
 	ck_assert_int_eq(sim_released(first), REDLOCK_OK);
@@ -485,6 +484,19 @@ TEST(but_votes_for_the_next_waiter_whose_token_is_greater)
 	sim_run(5 * MS);
 	scene_taken(2, 3, 60000);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
+}
+
+TEST(a_handover_that_needs_a_repaired_node_exceeds_the_token_there)
+{
+	struct sim_lock *first = won_below_a_loser(59 * S);
+	struct sim_lock *next = scene_waiting(scene_fenced(alice));
+	uint64_t greater = stored_fence(4);
+
+	sim_run(100 * MS);
+	scene_stop(0, 2, SIM_KEEPS_ALL);
+	scene_let_go(first);
+	ck_assert_uint_le(scene_until_had_us(next), 100 * MS);
+	ck_assert_uint_gt(sim_fence(next), greater);
 }
 
 /* The first waiter is granted a token that is newer than the ticket of the second. */

@@ -32,7 +32,7 @@ TEST(nodes_that_refused_a_lease_get_its_copy_soon)
 	}
 }
 
-/* Other processes that go on with the lease could not know which nodes only keep others out. */
+/* Another process that goes on with the lease could release it without our knowing. */
 TEST(nothing_is_filled_up_under_an_own_token)
 {
 	scene(5);
