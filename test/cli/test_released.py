@@ -2,7 +2,8 @@
 
 Its sample programs run unchanged on the current library and packages, and exclude and are excluded
 by the other version. Its `redlock` command also runs beside the current one during the restart
-guard. tools/test/with_releases.sh builds the releases, and starts these tests.
+guard, and with fencing tokens. tools/test/with_releases.sh builds the releases, and starts these
+tests.
 """
 
 import itertools
@@ -12,13 +13,13 @@ import pathlib
 import shutil
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 import pytest
 
 from processes import Program, read, until
-from servers import Server, running
+from servers import Server, renewed, running
 
 MAX_TTL_S = 4
 # Logs when it begins and ends, with its fencing token.
@@ -47,6 +48,8 @@ RELEASES = {
     for room in sorted(pathlib.Path(os.environ["REDLOCK_RELEASES"]).iterdir())
 }
 FIRST = RELEASES["0.1.0"]
+# Only the test of fenced repairs uses this release. Its holders outbid a loser's higher token.
+OUTBIDDING = RELEASES.pop("0.3.0")
 CURRENT = Version(
     pathlib.Path(__file__).resolve().parents[2],
     pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
@@ -425,3 +428,55 @@ def test_all_wait_if_the_released_command_logs_in_first(
     jobs = [keys.run(program, 0) for program in (today, released)]
     assert [job.wait().code for job in jobs] == [0, 0]
     assert turns()[0] >= keys.guard_end_us()
+
+
+# ---- Fenced repairs ------------------------------------------------------------------------------
+
+
+def run_fenced(version: Version, urls: list[str], *options: str) -> Program:
+    """The job lasts until there is a file named stop."""
+    job = JOB.replace('sleep "$0"', "until [ -e stop ]; do sleep 0.05; done")
+    words = ["--fence", "--ttl", "6s", "--node-timeout", "5s", *options]
+    words += [f"--node={url}" for url in urls]
+    return Program(*version.command, "run", *words, "job", "sh", "-c", job)
+
+
+def stored_fence(server: Server) -> int:
+    return int(server.ask("GET", "job:fence") or 0)
+
+
+@pytest.mark.parametrize("release", [OUTBIDDING], ids=["0.3.0"])
+def test_a_fenced_holder_repairs_a_server_where_the_other_version_left_a_higher_token(
+    pair: tuple[Version, Version], new_nodes: Callable[..., list[Server]], place: pathlib.Path
+) -> None:
+    one, other = pair
+    first, second, third = new_nodes(3, old=True)
+    urls = [first.url, second.url, third.url]
+    link = place / "third"  # The holder cannot reach the third server until this exists.
+    holder = run_fenced(one, [*urls[:2], f"unix://{link}"])
+    until(lambda: read("log"))
+    owner, fence = first.ask("GET", "job"), stored_fence(first)
+
+    def lose() -> int:
+        assert run_fenced(other, urls, "-n").wait().code == 75
+        return stored_fence(third)
+
+    higher = until(lose)
+    assert higher > fence
+    if one == CURRENT:
+        first.end()
+    link.symlink_to(third.path)
+    until(lambda: third.ask("GET", "job") == owner)
+    if one == OUTBIDDING:  # It needs both of its servers for that.
+        until(lambda: min(stored_fence(first), stored_fence(second)) > higher)
+        assert renewed(first, "job")
+        first.end()
+    assert stored_fence(third) >= higher
+
+    waiters = [run_fenced(version, urls) for version in pair * 2]
+    outlasted_ms = second.expiry("job")
+    until(lambda: time.time() * 1000 > outlasted_ms)
+    assert holder.code is None
+    pathlib.Path("stop").touch()
+    assert [job.wait().code for job in [holder, *waiters]] == [0] * 5
+    assert len(turns()) == 5

@@ -9,6 +9,7 @@ set -eu
 releases='
 0.1.0=7a3223f03e33d8b7c799aaab5d74d6379f664820
 0.2.0=571cc407be8f7f25c6efcddd025239bdeb03141b
+0.3.0=304cad38070c64a2d1a5ed814d3f4dde2027a39e
 '
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
