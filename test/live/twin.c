@@ -22,14 +22,18 @@ static redisContext *listeners[TWIN_LISTENERS], *watcher;
 #define VOTES RLK_OP_ACQUIRE, RLK_OP_REPAIR, RLK_OP_EXTEND, RLK_OP_RELEASE
 const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	{"plain", .is_plain = true, .op_count = 5, .ops = {VOTES, RLK_OP_REMAINING}},
-	{"any", .op_count = 2, .ops = {RLK_OP_INSPECT, RLK_OP_REMAINING}},
+	{"any", .op_count = 3, .ops = {RLK_OP_INSPECT, RLK_OP_REMAINING, RLK_OP_TRY}},
 	{"several", .several = true, .op_count = 4, .ops = {VOTES}},
 	{"shared", .shared = true, .op_count = 4, .ops = {VOTES}},
 	{"fenced", .fenced = true, .op_count = 5, .ops = {VOTES, RLK_OP_ADVANCE}},
-	{"checked", .checked = true, .op_count = 4, .ops = {VOTES}},
+	{"checked", .checked = true, .op_count = 5, .ops = {VOTES, RLK_OP_TRY}},
 	{"both", .checked = true, .fenced = true, .op_count = 5, .ops = {VOTES, RLK_OP_ADVANCE}},
 	{"queued", .queued = true, .op_count = 5, .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
+	 .ops = {VOTES, RLK_OP_JOIN}},
+	{"queued, checked", .queued = true, .checked = true, .op_count = 5,
+	 .ops = {VOTES, RLK_OP_JOIN}},
+	{"queued, both", .queued = true, .checked = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
 };
 
