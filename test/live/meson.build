@@ -25,11 +25,12 @@ twin_dep = declare_dependency(
 
 # Those that depend on what kind of server it is, and on its version.
 by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'early_votes',
-  'login', 'queue_acl', 'restart_guard_vs_sim', 'shared', 'term_vs_sim',
+  'history_vs_sim', 'login', 'queue_acl', 'restart_guard_vs_sim', 'shared', 'term_vs_sim',
   'without_scripts', 'without_scripts_handover']
 
 needs = {
   'restart_guard_vs_sim': {'dependencies': twin_dep},
+  'history_vs_sim': {'dependencies': twin_dep},
   'term_vs_sim': {'dependencies': twin_dep},
   'subscribe': {'dependencies': [ear_dep, live_support_dep]},
   # It also calls the private functions that the bindings use.
@@ -48,7 +49,7 @@ needs = {
 foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
     'commands_vs_sim', 'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers',
     'early_votes', 'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
-    'groups', 'idle_connections', 'inspect',
+    'groups', 'history_vs_sim', 'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
     'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',
