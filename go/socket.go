@@ -49,6 +49,7 @@ type socket struct {
 	tls     *tls.Conn
 	shaking bool
 	unsaid  []byte // Until the handshake is over.
+	resets  bool   // See resetOnClose.
 
 	writeGuard sync.Mutex
 	rest       []byte // What the system has not taken at once.
@@ -222,7 +223,15 @@ func (s *socket) send(bytes []byte) {
 	}
 }
 
-// end closes the connection after the last bytes have been written.
+// resetOnClose makes end, or the death of the process, discard the bytes that the server has not received.
+func (s *socket) resetOnClose() {
+	s.resets = true
+	if tcp, ok := s.conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // It fails only if the connection is gone.
+	}
+}
+
+// end closes the connection after the last bytes have been written, or at once after resetOnClose.
 func (s *socket) end() {
 	s.cancel()
 	s.guard.Lock()
@@ -235,7 +244,7 @@ func (s *socket) end() {
 	s.writeGuard.Lock()
 	defer s.writeGuard.Unlock()
 	s.closing = true
-	if s.writing {
+	if s.writing && !s.resets {
 		_ = s.conn.SetWriteDeadline(time.Now().Add(lastWords))
 	} else {
 		_ = s.conn.Close()

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -103,5 +104,18 @@ func TestAServerThatNeverStopsTalkingCostsNeitherMemoryNorTimers(t *testing.T) {
 		askAll(t, servers, "SET", "expires", "by another client", "PX", "500")
 		taken(t, client, "expires", &Options{TTL: time.Minute})
 		client.Close()
+	}
+}
+
+func TestASocketThatResetsDiscardsWhatItHasNotWritten(t *testing.T) {
+	t.Parallel()
+	near, far := net.Pipe() // It has no buffer, like a socket that is full.
+	s := &socket{conn: near, connected: true, cancel: func() {}, rest: []byte("release"), writing: true}
+	s.news = sync.NewCond(&s.guard)
+	go s.write()
+	s.resetOnClose()
+	s.end()
+	if late, _ := io.ReadAll(far); len(late) > 0 {
+		t.Fatalf("%q was written after the end", late)
 	}
 }

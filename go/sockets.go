@@ -176,6 +176,8 @@ func (e *engine) Xwrite(number, at, size int32) int32 {
 	return 0
 }
 
+func (e *engine) XresetOnClose(number int32) { e.sockets[number].resetOnClose() }
+
 func (e *engine) Xclose(number int32) {
 	e.sockets[number].end()
 	e.sockets[number] = nil

@@ -108,6 +108,7 @@ class Machine {
       read: (fd, at, size) => sockets.read(fd, this.bytes(at, size)),
       write: (fd, at, size) => sockets.write(fd, this.bytes(at, size)),
       watch: (fd, events) => sockets.watch(fd, events),
+      resetOnClose: (fd) => sockets.resetOnClose(fd),
       close: (fd) => sockets.close(fd),
       fault: (fd, at, size) => {
         const fault = sockets.faultOf(fd);

@@ -20,6 +20,12 @@ const IN_HANDSHAKE = 0x200, ASKED = 0x400; // As lib/wasm/host.h has them.
 const KEEP_ALIVE_MS = 15000;
 const LINGER_MS = 5000; // How long a closed socket waits for a server that does not read.
 
+/** Closes a connection without waiting for what Node.js has buffered. `raw` is the socket under TLS, if there is any. */
+function destroy({ socket, raw, to, resets }) {
+  if (resets && to.port) raw.resetAndDestroy();
+  socket?.destroy();
+}
+
 class Sockets {
   #sockets = [];
   #postponed = []; // Until start(); undefined from then on.
@@ -98,7 +104,7 @@ class Sockets {
   }
 
   #connect(it) {
-    it.socket = outside(net.connect, it.to);
+    it.socket = it.raw = outside(net.connect, it.to);
     it.socket.once('connect', () => {
       it.connected = true;
       this.#serve(it);
@@ -174,21 +180,26 @@ class Sockets {
 
   faultOf(fd) { return this.#sockets[fd].fault; }
 
+  /** Node.js cannot set SO_LINGER in advance, so a socket that is still open when the process ends is not reset. */
+  resetOnClose(fd) { this.#sockets[fd].resets = true; }
+
   close(fd) {
-    const { socket, connected, handshake } = this.#sockets[fd];
+    const it = this.#sockets[fd];
+    const { socket, connected, handshake, resets } = it;
     this.#sockets[fd] = undefined;
-    // What was written last still leaves. A server that hangs would hold up the end of a connection that has just begun.
-    if (!connected || handshake) {
-      socket?.destroy();
+    // A server that hangs would hold up the end of a connection that has just begun.
+    if (!connected || handshake || resets) {
+      destroy(it);
       return;
     }
+    // What was written last still leaves.
     if (socket.writableLength > 0) outside(() => socket.setTimeout(LINGER_MS, () => socket.destroy()));
     socket.destroySoon();
   }
 
   /** The library has a fault, and reads from them no more. */
   end() {
-    for (const it of this.#sockets.splice(0)) it?.socket?.destroy();
+    for (const it of this.#sockets.splice(0)) if (it) destroy(it);
   }
 
   // ---- TLS ----

@@ -45,6 +45,7 @@ struct rlk_io {
 	bool dirty;
 	bool secret;		  /* The buffer holds a secret, or has held one. */
 	bool ready;		  /* Connected: from now on, hiredis does not write. */
+	bool resets;		  /* See rlk_io_reset_on_close(). */
 	struct rlk_tls_peer *tls; /* NULL: plain. */
 	struct rlk_inbox inbox;
 	struct rlk_io_end end;
@@ -220,6 +221,16 @@ bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const
 	return buffer != NULL && rlk_io_command(ac, cb, data, bytes, len);
 }
 
+void rlk_io_reset_on_close(redisAsyncContext *ac)
+{
+	struct rlk_io *io = ac->ev.data;
+
+	if (io->ready && !io->resets) {
+		io->resets = true;
+		rlk_socket_reset_on_close(ac->c.fd);
+	}
+}
+
 /* ---- Polling --------------------------------------------------------------------------------- */
 
 static void send_all(struct rlk_io *io)
@@ -357,6 +368,9 @@ static void io_cleanup(void *data)
 	if (io->tls != NULL) {
 		rlk_tls_end(io->tls);
 		io->end.error = io->tls->broken > 0 ? io->tls->broken : 0;
+	}
+	if (io->resets && !rlk_is_forked(io->ios->process)) {
+		rlk_socket_disconnect(io->ac->c.fd);
 	}
 	io->ac = NULL;
 	for (link = &io->ios->dirty; io->dirty && *link != NULL; link = &(*link)->next_dirty) {

@@ -54,6 +54,8 @@ bool rlk_io_command(redisAsyncContext *ac, redisCallbackFn *cb, void *data, cons
  * ends. */
 bool rlk_io_secret(redisAsyncContext *ac, redisCallbackFn *cb, void *data, const char *bytes,
 		   size_t len);
+/* Make the connection end with a reset, so that no command leaves this machine afterward. */
+void rlk_io_reset_on_close(redisAsyncContext *ac);
 /* Call in the disconnect callback. */
 const struct rlk_io_end *rlk_io_end(const redisAsyncContext *ac);
 /* Send what has been queued since the last time: one write for each connection. */

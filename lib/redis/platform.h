@@ -55,6 +55,11 @@ void rlk_links_forked(struct rlk_links *all);
 void rlk_socket_prepare(void);
 /* Set up a new socket to the server of @url: no delay, a dead peer is noticed, and no SIGPIPE. */
 void rlk_socket_tune(int fd, const struct rlk_url *url);
+/* Make closing the socket discard what the server has not received, instead of retransmitting it.
+ * Where the platform can, this also applies when the process exits or is killed. */
+void rlk_socket_reset_on_close(int fd);
+/* Call before closing such a socket. It ends the connection even if a forked child has a copy. */
+void rlk_socket_disconnect(int fd);
 /* As send(), without a signal. */
 ssize_t rlk_socket_send(int fd, const void *bytes, size_t len);
 

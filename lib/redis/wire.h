@@ -32,6 +32,7 @@ struct rlk_wire {
 	bool for_all;		     /* The bytes serve the round's other nodes too. */
 	enum rlk_script_id script;   /* Those must have seen this script. */
 	struct rlk_request made_for; /* A copy. */
+	bool supplied;		     /* That request has a token from the program. */
 };
 
 /* What of the node goes into a command. */

@@ -42,6 +42,21 @@ void rlk_socket_tune(int fd, const struct rlk_url *url)
 #endif
 }
 
+void rlk_socket_reset_on_close(int fd)
+{
+	const struct linger none = {.l_onoff = 1, .l_linger = 0};
+
+	setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+}
+
+/* Only Linux can disconnect a TCP socket. Elsewhere this fails, and has no effect. */
+void rlk_socket_disconnect(int fd)
+{
+	const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+
+	(void)connect(fd, &nowhere, sizeof nowhere);
+}
+
 ssize_t rlk_socket_send(int fd, const void *bytes, size_t len)
 {
 	return send(fd, bytes, len, MSG_NOSIGNAL);

@@ -53,6 +53,9 @@ HOST(write) int host_write(int socket, const void *bytes, size_t len);
 HOST(fault) int host_fault(int socket, char *why, size_t size);
 /* These of UV_READABLE and UV_WRITABLE are waited for: see ready() in loop.c. */
 HOST(watch) void host_watch(int socket, int events);
+/* For a connected socket: see rlk_socket_reset_on_close() in redis/platform.h. Closing it also
+ * discards the bytes that the program has buffered. */
+HOST(resetOnClose) void host_reset_on_close(int socket);
 HOST(close) void host_close(int socket);
 /* Look up a name: see resolved() in resolve.c. */
 HOST(resolve) void host_resolve(const char *name, int id);

@@ -24,6 +24,17 @@ void rlk_socket_tune(int fd, const struct rlk_url *url)
 	host_begin(fd, url->address);
 }
 
+void rlk_socket_reset_on_close(int fd)
+{
+	host_reset_on_close(fd);
+}
+
+/* No other process has a copy of the host's sockets. */
+void rlk_socket_disconnect(int fd)
+{
+	(void)fd;
+}
+
 /* ---- Bytes ----------------------------------------------------------------------------------- */
 
 /* A write also fails once the server has closed the connection, which is no fault to the host. */

@@ -1,5 +1,6 @@
 """Forked children get locks of their own, and never touch those of their parent."""
 
+import contextlib
 import multiprocessing
 import os
 import pathlib
@@ -8,6 +9,9 @@ import time
 import unittest
 
 import redlock
+from free_ports import free_ports
+from relay import Relay
+from servers import Server
 from support import URLS, play, start_server
 
 PARENT = """
@@ -252,6 +256,26 @@ with redlock.Client() as client, client.lock("daemon", wait=20):
     pass
 """)
         self.assertEqual(status, 0)
+
+    def test_a_child_neither_causes_nor_delays_the_reset_of_a_connection(self):
+        with contextlib.ExitStack() as scope:
+            server = Server(f"{os.environ['TEST_DIR']}/reset", port=free_ports(1, scope))
+        self.addCleanup(server.end)
+        server.vote_at_once()
+        context = multiprocessing.get_context("fork")
+        with Relay(server) as relay, redlock.Client([relay.url], node_timeout=5) as client:
+            with client.lock("reset", token="worker-1", wait=20) as lock:
+                closing = context.Process(target=client.close)
+                idle = context.Process(target=time.sleep, args=(600,))
+                closing.start()
+                closing.join()
+                idle.start()
+                self.addCleanup(idle.join)
+                self.addCleanup(idle.kill)
+                lock.extend()
+            self.assertIsNone(relay.connections[0].ended)
+            client.close()
+            self.assertEqual(relay.connections[0].end(), "reset")
 
     def test_a_thread_that_waits_goes_on_waiting(self):
         ends = []

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from processes import read, redlock, shell, start, take, until
+from relay import Relay
 from server_faults import freeze
 from servers import count
 
@@ -167,3 +168,14 @@ def test_a_token_that_cannot_be_printed_is_released(nodes, target):
 
 def test_the_json_of_unlock_has_the_words_that_scripts_know(nodes):
     assert json.loads(redlock("unlock --json job", take("job")).out)["message"] == "given back"
+
+
+@pytest.mark.parametrize("verb, keys", [("extend", 1), ("unlock", 0)])
+def test_a_connection_that_carried_the_token_ends_with_a_reset(new_nodes, monkeypatch, verb, keys):
+    servers = new_nodes(1, old=True)
+    token = take("job")
+    with Relay(servers[0]) as relay:
+        monkeypatch.setenv("REDLOCK_NODES", relay.url)
+        assert redlock(f"{verb} job {token}").code == 0
+        assert relay.connections[0].end() == "reset"
+    assert count(servers, "job") == keys

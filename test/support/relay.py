@@ -1,0 +1,73 @@
+"""A TCP relay in front of a server that records how the client ends each connection."""
+
+import contextlib
+import select
+import socket
+import threading
+
+from processes import until
+
+
+class Connection:
+    """One thread both reads and writes, because only the first call after a reset reports it."""
+
+    def __init__(self, client, port):
+        self.client, self.muted, self.dropped, self.ended = client, False, b"", None
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        threading.Thread(target=self.run, args=(port,), daemon=True).start()
+
+    def run(self, port):
+        with self.client, socket.socket() as server:
+            server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            try:
+                server.connect(("127.0.0.1", port))
+                self.forward(server)
+                self.ended = "closed"
+            except ConnectionResetError:
+                self.ended = "reset"
+            except (BrokenPipeError, ConnectionRefusedError):
+                self.ended = "closed"
+
+    def forward(self, server):
+        while True:
+            source = select.select([self.client, server], [], [])[0][0]
+            data = source.recv(65536)
+            if not data:
+                return
+            if not self.muted:
+                (server if source is self.client else self.client).sendall(data)
+            elif source is self.client:
+                self.dropped += data
+
+    def mute(self):
+        """Forward nothing from now on. The client then has no unread replies when it closes the
+        socket, which would cause a reset whatever its options are."""
+        self.muted = True
+
+    def hang_up(self):
+        """As a server that closes the connection."""
+        self.client.shutdown(socket.SHUT_WR)
+
+    def end(self):
+        """Wait for the end of the connection. Returns "closed" or "reset"."""
+        return until(lambda: self.ended)
+
+
+class Relay:
+    def __init__(self, server):
+        self.connections = []
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.url = f"{server.url.rpartition(':')[0]}:{self.listener.getsockname()[1]}"
+        threading.Thread(target=self.accept, args=(server.port,), daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+    def accept(self, port):
+        with contextlib.suppress(OSError):
+            while True:
+                self.connections.append(Connection(self.listener.accept()[0], port))
