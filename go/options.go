@@ -135,6 +135,7 @@ type Options struct {
 	// Lock.Permit returns the number of this holder's permit.
 	Permits int
 	// Token is an owner token to use instead of a random one. Any process that knows it can adopt the lock.
+	// Use a new one for each acquisition: see "Reusing a token" in docs/leases.md.
 	Token string
 	// UnlessHeld stops the wait with ErrHeld as soon as another client is known to hold the lock. Use it for work that
 	// only one of several processes should do.

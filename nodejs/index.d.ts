@@ -301,7 +301,7 @@ export interface LockOptions {
   permits?: number;
   /**
    * An owner token to use instead of a random one. Any process that knows it can `adopt()` the
-   * lock.
+   * lock. Use a new one for each acquisition: see "Reusing a token" in docs/leases.md.
    */
   token?: string | Uint8Array;
   /**

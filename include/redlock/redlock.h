@@ -1810,9 +1810,15 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
  * acquired through this lock object. The first process passes on the result of redlock_lock_token()
  * and then calls redlock_leave(). Parties that must exclude each other must never use the same
- * token. Readers cannot have a caller-supplied token. A node is not asked to grant such a token
- * until it has answered the last release of it, so an attempt that follows another one immediately
- * may fail with REDLOCK_ENOQUORUM.
+ * token. Readers cannot have a caller-supplied token.
+ *
+ * If you acquire with caller-supplied tokens, use a new one for each acquisition, because a delayed
+ * release deletes any later lease that has the same token. Within one client, a reused token
+ * tolerates a command that is executed up to one TTL after its connection was closed or lost.
+ * Another process must wait that long after the token's former user has closed its client or
+ * exited, unless it only takes over the lease. See "Reusing a token" in docs/leases.md. A node is
+ * not asked to grant a token until it has answered the last release of it, so an attempt that
+ * follows another one immediately may fail with REDLOCK_ENOQUORUM.
  *
  * The @shared option makes the lock a reader, which requires permission to run scripts on every
  * node. While a writer is waiting in the queue, no new reader can acquire the lock. Readers

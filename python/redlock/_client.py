@@ -247,7 +247,8 @@ class BaseClient(Unsent, Generic[Kind]):
         renew=False: renew the lease automatically until the lock is released
         fence=False: get a fencing token with each lease, available as lock.fence
         token: an owner token of your choice. Another process that knows the token can extend and
-            release the lock.
+            release the lock. Use a new one for each acquisition: see "Reusing a token" in
+            docs/leases.md.
         shared=False: acquire a read lock, which other readers can hold at the same time
         permits: make the lock a semaphore with this many holders; lock.permit is the index of your
             permit, starting at 0
