@@ -408,7 +408,8 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_WRONG_SHARD,
 	/* The key format needs a hash tag. */
 	REDLOCK_NODE_ERROR_NO_HASH_TAG,
-	/* The restart guard applies because the node is new. */
+	/* The restart guard applies because the node is new, or its address has passed to a server
+	 * with other data. */
 	REDLOCK_NODE_ERROR_GUARD_NEW,
 	/* The restart guard applies because the node is new or was restarted. */
 	REDLOCK_NODE_ERROR_GUARD_RESTARTED,
@@ -820,8 +821,8 @@ struct redlock_options {
 	 * verify that the server is still the same, which is slower. A node that does not allow
 	 * INFO in scripts cannot vote, and its error reports this. The option cannot be used with
 	 * caller-supplied tokens, readers or locks on several resources. It also disables early
-	 * votes, so set it as well if a majority of the nodes could be replaced, within max_ttl_ms,
-	 * by servers that are already running. Default: false. */
+	 * votes. It does not make it safe to switch an address to another server that has been used
+	 * before: start that server empty, after the old one has stopped. Default: false. */
 	bool node_may_change;
 	/* Makes locks wait by polling instead of in the queue on the nodes. Use this if the nodes'
 	 * users lack the permissions that queueing requires. Default: false. */
