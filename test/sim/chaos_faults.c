@@ -149,8 +149,7 @@ static void harm_client(struct fault *fault)
 		sim_ear_lie(fault->client, fault->node, dice);
 		break;
 	case CHAOS_TWIN:
-		fault->client->led_astray = true;
-		fault->client->route[fault->node] =
+		fault->client->leads_to[fault->node] =
 			(unsigned)dice_between(dice, 0, sim->node_count - 1);
 		sim_break(fault->client, fault->node);
 		break;
@@ -230,8 +229,8 @@ static void mend_node(unsigned node)
 
 static void mend_route(struct sim_client *client, unsigned node)
 {
-	if (client->route[node] != node && !chaos->groups) {
-		client->route[node] = node;
+	if (client->leads_to[node] != node && !chaos->groups) {
+		client->leads_to[node] = node;
 		sim_break(client, node);
 	}
 }

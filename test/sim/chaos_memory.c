@@ -111,6 +111,8 @@ static void forget_server(struct sim_client *client, unsigned server)
 	for (i = 0; i < client->cluster.node_count; i++) {
 		if (client->route[i] == server) {
 			client->links[i].seen.number = 0;
+			client->links[i].met = (struct sim_acquaintance){0};
+			client->nodes[i].occupant = (struct rlk_occupant){.born_us = 0};
 		}
 	}
 }

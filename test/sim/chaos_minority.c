@@ -133,8 +133,7 @@ static void slow_down(struct sim_client *client, unsigned node)
 
 static void lead_astray(struct sim_client *client, unsigned node)
 {
-	client->led_astray = true;
-	client->route[node] = (node + 1) % sim->node_count;
+	client->leads_to[node] = (node + 1) % sim->node_count;
 	sim_break(client, node);
 }
 

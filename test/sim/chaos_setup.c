@@ -243,9 +243,6 @@ static void draw_slots(void)
 	bool own_tokens = !chaos->patient && dice_chance(dice, 30) && !chaos->may_change;
 
 	if (own_tokens) {
-		/* Where tokens are used again, a command that is executed very late hits a later
-		 * lease with the same token. */
-		sim->stray_limit_us = chaos->pace_us / 2;
 		/* So do releases that are owed to an address, when it leads to another node. */
 		chaos->trouble &= ~(1U << CHAOS_TWIN);
 	}

@@ -39,6 +39,14 @@ struct sim_message *sim_conn_tell(struct sim_conn *conn, int kind)
 			     conn->client->from_us[conn->node]);
 }
 
+/* A closed connection may deliver at any time. Only a token that is used again has a bound: one TTL
+ * after the client has let go of the connection. */
+static bool is_bounded(const struct sim_message *message)
+{
+	return message->kind == SIM_ASK && message->command.supplied &&
+	       sim_assumes(SIM_CLIENTS_AGREE);
+}
+
 static void orphan(struct sim_conn *conn)
 {
 	struct sim_dice *dice = &conn->to_server.dice;
@@ -51,6 +59,14 @@ static void orphan(struct sim_conn *conn)
 								: dice_between(dice, 0, 3000000));
 	}
 	sim_queue_orphan(&conn->to_server);
+	/* What would be too late comes at the last moment instead. */
+	for (struct sim_message *at = conn->to_server.first; at != NULL; at = at->next) {
+		uint64_t last_us = sim->now_us + 1000 * (uint64_t)at->command.ttl_ms;
+
+		if (is_bounded(at) && at->ready_us > last_us) {
+			at->ready_us = last_us;
+		}
+	}
 }
 
 /* ---- Ends ------------------------------------------------------------------------------------ */
@@ -70,6 +86,7 @@ void sim_conn_end(struct sim_conn *conn)
 void sim_conn_detach(struct sim_conn *conn)
 {
 	conn->detached = true;
+	conn->closed_us = sim->now_us;
 	sim_queue_flush(&conn->to_client);
 	orphan(conn);
 	conn->client->has_strays[conn->node] |= conn->to_server.first != NULL;
@@ -176,10 +193,29 @@ static void go_on(struct sim_conn *conn, struct sim_queue *queue)
 	}
 }
 
-static bool is_too_late(const struct sim_conn *conn)
+static bool is_too_late(const struct sim_conn *conn, const struct sim_message *message)
 {
-	return conn->ended_us != 0 && sim->stray_limit_us != 0 &&
-	       sim->now_us > conn->ended_us + sim->stray_limit_us;
+	return conn->detached && is_bounded(message) &&
+	       sim->now_us > conn->closed_us + 1000 * (uint64_t)message->command.ttl_ms;
+}
+
+uint32_t sim_conns_releasing(const char *token, size_t len, const struct sim_client *except)
+{
+	uint32_t servers = 0;
+
+	for (const struct sim_conn *conn = sim->conns; conn != NULL; conn = conn->next) {
+		const struct sim_message *at =
+			conn->dead || conn->client == except ? NULL : conn->to_server.first;
+
+		for (; at != NULL; at = at->next) {
+			if (at->kind == SIM_ASK && at->command.op == RLK_OP_RELEASE &&
+			    at->command.token_len == len &&
+			    memcmp(at->command.token, token, len) == 0 && !is_too_late(conn, at)) {
+				servers |= UINT32_C(1) << conn->server;
+			}
+		}
+	}
+	return servers;
 }
 
 /* What survived an earlier connection of the same pair is read first, when it does most harm. */
@@ -199,7 +235,8 @@ static void pounce(const struct sim_conn *conn)
 			continue;
 		}
 		*has_strays = true;
-		if (old->server == conn->server && !old->dead && !is_too_late(old)) {
+		if (old->server == conn->server && !old->dead &&
+		    !is_too_late(old, old->to_server.first)) {
 			message = sim_queue_pop(&old->to_server);
 			sim_arrive_at_server(old, message);
 			sim_message_free(message);
@@ -227,7 +264,7 @@ static void pump_to_server(void *data)
 	     message->command.op == RLK_OP_REPAIR)) {
 		pounce(conn);
 	}
-	if (!is_too_late(conn)) {
+	if (!is_too_late(conn, message)) {
 		sim_arrive_at_server(conn, message);
 	}
 	sim_message_free(message);
@@ -302,6 +339,7 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 	to->fence = command->fence;
 	to->checked = command->checked;
 	to->shared = command->shared;
+	to->supplied = command->supplied;
 	to->ticket = command->ticket;
 	to->caller = caller;
 	if (command->token_len > 0) {
@@ -316,6 +354,7 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 		  const struct rlk_command *command)
 {
+	uint64_t switched_us = conn->client->nodes[conn->node].switched_us;
 	struct sim_message *message =
 		sim_conn_push(conn, &conn->to_server, SIM_ASK, conn->client->to_us[conn->node]);
 
@@ -323,6 +362,7 @@ void sim_conn_ask(struct sim_conn *conn, struct rlk_request *request,
 		 sim_op_name(command->op), command->token_len > 0 ? command->token : "nobody");
 	message->request = request;
 	sim_command_fill(&message->command, command, conn->client->index);
+	message->command.floor_from_us = switched_us > conn->born_us ? switched_us : conn->born_us;
 }
 
 void sim_conn_recheck(void *world, unsigned node)

@@ -139,12 +139,19 @@ void sim_group_demote(struct sim_group *group, unsigned host)
 
 static void begin_epoch(struct sim_group *group, unsigned slot, unsigned host)
 {
+	struct sim_view last = group->views[slot];
+
 	group->views[slot] = (struct sim_view){host, ++group->epoch};
+	sim_fail_if(group->epoch >= SIM_EPOCHS_MAX, "too many epochs");
+	group->epochs[group->epoch] = (struct sim_epoch){
+		.slot = slot,
+		.first = last.host == host ? group->epochs[last.epoch].first : group->epoch};
 	sim_note("group %u, slot %u: machine %u (node %u) is the master in epoch %" PRIu64,
 		 group->index, slot, host, index_of(group, slot, host), group->epoch);
 	if (group->kind == SIM_CLUSTER) {
 		group->witnesses[host].views[slot] = group->views[slot];
 	}
+	sim_groups_changed(group);
 }
 
 /* Sentinel may even choose a former master that has never heard of its successor. */
@@ -175,6 +182,7 @@ void sim_group_move_slot(struct sim_group *group, unsigned slot, unsigned host)
 	memset(&from->data, 0, sizeof from->data);
 	begin_epoch(group, slot, host);
 	group->witnesses[from->host].views[slot] = group->views[slot];
+	sim_groups_changed(group);
 	sim->tally.moved_slots++;
 }
 
@@ -214,6 +222,7 @@ void sim_group_learn(struct sim_group *group, unsigned machine)
 {
 	sim_note("group %u: witness %u knows epoch %" PRIu64, group->index, machine, group->epoch);
 	memcpy(group->witnesses[machine].views, group->views, sizeof group->views);
+	sim_groups_changed(group);
 	if (group->kind == SIM_CLUSTER) {
 		sim_group_demote(group, machine);
 	}

@@ -11,6 +11,7 @@
 #define SIM_GROUPS_MAX 2
 #define SIM_URLS_MAX 2
 #define SIM_HOSTS 3
+#define SIM_EPOCHS_MAX 128
 #define SIM_MACHINES_MAX (RLK_GROUP_MAX + 2)
 #define SIM_SERVERS_MAX (SIM_NODES_MAX + SIM_GROUPS_MAX * RLK_VOTERS_MAX * SIM_HOSTS)
 
@@ -20,6 +21,19 @@ enum sim_group_kind { SIM_SENTINEL, SIM_CLUSTER, SIM_GROUP_KINDS };
 struct sim_view {
 	unsigned host;
 	uint64_t epoch;
+};
+
+struct sim_epoch {
+	unsigned slot;
+	uint64_t first;	   /* The epoch in which its master replaced another one, or 0. */
+	uint64_t known_us; /* Since when a majority of the witnesses has known of it. */
+};
+
+/* The answer of a witness. */
+struct sim_testimony {
+	uint64_t asked_us; /* By the client's clock. */
+	unsigned total;
+	struct sim_view views[RLK_VOTERS_MAX];
 };
 
 struct sim_witness {
@@ -38,6 +52,7 @@ struct sim_group {
 	unsigned names;			       /* The number of IDs that were given out. */
 	struct sim_view views[RLK_VOTERS_MAX]; /* The truth. */
 	struct sim_witness witnesses[SIM_MACHINES_MAX];
+	struct sim_epoch epochs[SIM_EPOCHS_MAX];
 };
 
 struct sim_url {
@@ -58,7 +73,8 @@ struct sim_place_use {
 struct sim_group_link {
 	struct rlk_group core;
 	const struct sim_url *url;
-	unsigned missing; /* In the last warning. */
+	unsigned missing;			     /* In the last warning. */
+	struct sim_testimony said[SIM_MACHINES_MAX]; /* The latest that it has read. */
 };
 
 /* group.c: the servers. Slot i begins on machine i, in a term that is long past its guard. */

@@ -1,8 +1,8 @@
 /* judge.c - what must hold at every moment, whatever has happened.
  *
  *   1. No two locks hold a valid lease on one resource, unless both are readers.
- *   2. A valid lease has its key on a quorum, and there it outlives the lease; nodes that have lost
- *      data lately are given the benefit of the doubt.
+ *   2. A valid lease has its key on the quorum that granted it, and there it outlives the lease,
+ *      unless a node has lost its data since.
  *   3. The leases on a resource begin in the order of their fencing tokens.
  *   4. Every operation that was started is told once, and told what is true.
  *   5. A lock that loses its lease is told so before it ends.
@@ -65,13 +65,12 @@ static void check_keys(const struct sim_lock *lock)
 	if (sim->forgot || sim->loose) {
 		return;
 	}
-	for (i = 0; i < client->cluster.node_count; i++) {
-		/* Where an address has led elsewhere, only the number of servers is certain. */
-		unsigned server = client->led_astray ? i : client->route[i];
-		nodes |= (uint32_t)sim_nodes_have(&sim->servers[server], lock) << i;
+	for (i = 0; i < SIM_SERVERS_MAX; i++) {
+		if ((lock->basis.servers >> i & 1) != 0 && sim_nodes_have(&sim->servers[i], lock)) {
+			nodes |= sim_places_of(&sim->servers[i]);
+		}
 	}
-	sim_fail_if(client->led_astray ? rlk_count(nodes) < rlk_lists_fewest(&client->cluster.lists)
-				       : !rlk_lists_agree(&lock->core->attempt->lists, nodes),
+	sim_fail_if(!sim_is_quorum(&lock->basis.lists, nodes),
 		    "client %u holds %s as %.4s with its key on %u of %u nodes", client->index,
 		    lock->resource, lock->core->attempt->token, rlk_count(nodes),
 		    client->cluster.node_count);
@@ -162,6 +161,7 @@ static void changed(struct sim_lock *lock, uint64_t until_us)
 		sim->tally.extends += until_us > lock->seen_until_us;
 	}
 	sim_rules_changed(lock, until_us);
+	sim_votes_prove(lock, until_us);
 	sim_nodes_counted(lock);
 	sim_nodes_believed(lock);
 	lock->seen_until_us = lock->last_until_us = until_us;

@@ -14,6 +14,8 @@ void sim_nodes_released(struct sim_server *server, const struct sim_command *com
  * them? */
 bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock);
 void sim_nodes_counted(const struct sim_lock *lock);
+/* The command was granted. Returns its fencing token if that is a new high there, or else 0. */
+uint64_t sim_nodes_fenced(struct sim_server *server, const struct sim_command *command);
 void sim_nodes_set(const struct sim_conn *conn, const struct sim_command *command);
 /* A node reserves a key for the first client in the queue. */
 void sim_nodes_kept(const struct sim_server *server, const struct sim_place *place);

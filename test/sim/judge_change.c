@@ -34,6 +34,9 @@ void sim_judge_change_over(struct sim_client *client, unsigned number, int statu
 		    client->index, redlock_strerror(status), redlock_strerror(due));
 	sim_fail_if(status == 0 && !has_wanted_lists(client),
 		    "client %u has other lists than it was given", client->index);
+	if (status == 0) {
+		sim_votes_lists(client, &client->changes.wanted);
+	}
 	client->changes.ended++;
 	client->changes.last_us = sim_client_now(client);
 }

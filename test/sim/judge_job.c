@@ -54,7 +54,7 @@ static bool has_waited_behind_a_run(const struct sim_contender *contender)
 
 	return contender->shown_until_us - contender->shown_since_us > rlk_us(enough_ms) &&
 	       client->resumed_us < sim_clock_at(&client->clock, contender->shown_since_us) &&
-	       !client->led_astray;
+	       !sim_was_astray(client, contender->shown_since_us);
 }
 
 void sim_judge_run(struct sim_contender *contender)

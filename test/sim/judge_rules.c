@@ -104,8 +104,8 @@ static void check_hand(const struct sim_lock *lock, struct sim_chain *chain)
 {
 	const struct sim_client *client = lock->client;
 	const struct rlk_attempt *attempt = lock->core->attempt;
-	/* Measured by a clock of the client's, and perhaps put to the vote. */
-	uint64_t most_us = rlk_us(lock->core->config.ttl_ms) / 4 * (lock->core->round.yes ? 9 : 5);
+	/* One TTL by the client's clock, until the last holder let go. A vote may follow. */
+	uint64_t most_us = rlk_us(lock->core->config.ttl_ms) / 4 * 5;
 
 	if (chain->token_len != attempt->token_len ||
 	    memcmp(chain->token, attempt->token, attempt->token_len) != 0) {
@@ -123,7 +123,7 @@ static void check_hand(const struct sim_lock *lock, struct sim_chain *chain)
 	sim_fail_if(sim->now_us >= chain->until_us,
 		    "client %u goes on with a lease on %s that is over", client->index,
 		    lock->resource);
-	sim_fail_if(++chain->hands > HANDS_MAX || sim->now_us > chain->since_us + most_us,
+	sim_fail_if(++chain->hands > HANDS_MAX || chain->passed_us > chain->since_us + most_us,
 		    "client %u keeps %s to itself: %u hands", client->index, lock->resource,
 		    chain->hands);
 }
@@ -164,8 +164,13 @@ void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
 	/* An address that leads to another server looks like a node whose keys were deleted. */
-	bool is_lost = (sim->forgot || client->led_astray) && lock->core->reason == REDLOCK_ELOST;
+	bool is_lost = (sim->forgot || sim_was_astray(client, lock->leases[0].since_us -
+								      lock->leases[0].ttl_us)) &&
+		       lock->core->reason == REDLOCK_ELOST;
 
+	for (unsigned i = 0; i < lock->about_count; i++) {
+		lock->about[i]->chain.passed_us = sim->now_us;
+	}
 	sim_fail_if(!lock->rules.let_go && !client->closing && !is_lost &&
 			    lock->rules.adoption == NULL &&
 			    sim_client_now(client) + RLK_EARLY_US < lock->seen_until_us,
@@ -221,23 +226,6 @@ void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
-/* A node that may have forgotten grants is old enough for all of them to be over. For an early
- * vote, it is enough that it shows no loss since then. */
-static void check_age(const struct sim_client *client, unsigned node, enum rlk_op op)
-{
-	const struct rlk_config *config = &client->cluster.config;
-	const struct sim_conn *conn = client->links[node].conn;
-	const struct sim_server *server = &sim->servers[conn->server];
-	bool may_be_early =
-		!config->may_change && conn->epoch == 0 && conn->intact_us < conn->born_us;
-	uint64_t age_us =
-		sim_clock_read(&server->clock) - (may_be_early ? conn->intact_us : conn->born_us);
-
-	sim_fail_if(op == RLK_OP_ACQUIRE && config->guard && !config->durable && !server->was_set &&
-			    age_us < rlk_key_life_us(config->max_ttl_ms, config->drift_ppm),
-		    "client %u asks node %u for its vote, which is too young", client->index, node);
-}
-
 /* A lease of another process, which a majority of one list has lengthened: the nodes of the other
  * list may never have had its key. */
 static bool goes_on_with_other_lists(const struct rlk_lock *lock)
@@ -254,6 +242,7 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 
 	if (command->op == RLK_OP_RELEASE) {
 		check_release(client, attempt);
+		sim_votes_release(client->links[node].conn, command);
 	}
 	if (command->op == RLK_OP_EXTEND) {
 		sim_nodes_extended(client, node, attempt);
@@ -263,7 +252,9 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 	}
 	sim_fail_if(command->undone, "client %u asks node %u for what it has given back",
 		    client->index, node);
-	check_age(client, node, command->op);
+	sim_fail_if(command->op == RLK_OP_ACQUIRE &&
+			    sim->now_us < client->links[node].conn->standing.early_us,
+		    "client %u asks node %u for its vote, which is too young", client->index, node);
 	owner = attempt->owner;
 	sim_fail_if(command->op == RLK_OP_REPAIR && !goes_on_with_other_lists(owner) &&
 			    sim_client_now(client) >= atomic_load(&owner->valid_until_us),

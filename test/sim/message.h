@@ -23,8 +23,11 @@ enum sim_message_kind {
 struct sim_message {
 	struct sim_message *next;
 	enum sim_message_kind kind;
-	uint64_t ready_us; /* When it arrives, if nothing holds it up. */
-	uint64_t sent_us;  /* When the message was sent; of an answer: when the question was. */
+	uint64_t ready_us;  /* When it arrives, if nothing holds it up. */
+	uint64_t sent_us;   /* When the message was sent; of an answer: when the question was. */
+	uint64_t run_us;    /* Of an answer: when the server ran the command. */
+	uint64_t new_fence; /* It granted this fencing token, and never as high a one before; or 0.
+			     */
 	struct rlk_request *request;
 	struct sim_command command;
 	struct rlk_answer answer;

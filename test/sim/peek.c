@@ -20,7 +20,7 @@ static void check_free(const struct question *question)
 {
 	const struct sim_lease *lease;
 
-	if (sim->forgot || sim->loose || question->client->led_astray) {
+	if (sim->forgot || sim->loose || sim_was_astray(question->client, question->asked_us)) {
 		return;
 	}
 	for (lease = question->about->leases; lease != NULL; lease = lease->next) {

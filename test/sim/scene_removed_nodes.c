@@ -109,7 +109,6 @@ static struct rlk_lists add_addresses(struct sim_client *client)
 {
 	unsigned i;
 
-	client->led_astray = true; /* The judge does not follow. */
 	for (i = 3; i < 6; i++) {
 		ck_assert_uint_eq(sim_add_node(client, i - 1), i);
 	}

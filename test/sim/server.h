@@ -128,6 +128,7 @@ struct sim_word {
 struct sim_promise {
 	struct sim_word given[SIM_READERS];   /* The last one, or those to readers. */
 	struct sim_word forgotten[SIM_WORDS]; /* Promises that the node has forgotten. */
+	uint64_t fence;			      /* The highest that it has ever granted. */
 };
 
 enum sim_memory { SIM_KEEPS_ALL, SIM_FORGETS_ALL, SIM_FORGETS_SOME };
@@ -139,21 +140,21 @@ struct sim_server {
 	struct sim_clock clock;
 	struct sim_data data, saved; /* saved: what SIM_FORGETS_SOME comes back with. */
 	char run_id[RLK_RUN_ID_MAX];
-	const char *barred;		   /* Told at log-in: why it must not vote. */
-	unsigned process, promotion;	   /* Which of its processes; 0: it never was a replica. */
-	unsigned past_process;		   /* The one before. */
-	bool loaded_all;		   /* That was on disk when it started. */
-	bool lost_unseen;		   /* No client has logged in since it lost synced data. */
-	bool up, paused, durable, was_set; /* Its clock was. */
-	bool replica;			   /* It takes no writes. */
-	bool mute;			   /* No client may subscribe there. */
-	bool no_line;			   /* No client may wait in its queue. */
-	bool no_scripts;		   /* Its users have no right to them. */
-	bool no_looks;			   /* Locks work, but the holder cannot be read. */
-	bool is_local;			   /* Clients reach it by a loopback address. */
-	bool counts_no_wakeups;		   /* As before Redis 7.2. */
-	bool hides_commands;		   /* Its statistics count none. */
-	unsigned error_percent;		   /* Of commands that are answered with an error. */
+	const char *barred;	     /* Told at log-in: why it must not vote. */
+	unsigned process, promotion; /* Which of its processes; 0: it never was a replica. */
+	unsigned past_process;	     /* The one before. */
+	bool loaded_all;	     /* That was on disk when it started. */
+	bool lost_unseen;	     /* No client has logged in since it lost synced data. */
+	bool up, paused, durable;
+	bool replica;		/* It takes no writes. */
+	bool mute;		/* No client may subscribe there. */
+	bool no_line;		/* No client may wait in its queue. */
+	bool no_scripts;	/* Its users have no right to them. */
+	bool no_looks;		/* Locks work, but the holder cannot be read. */
+	bool is_local;		/* Clients reach it by a loopback address. */
+	bool counts_no_wakeups; /* As before Redis 7.2. */
+	bool hides_commands;	/* Its statistics count none. */
+	unsigned error_percent; /* Of commands that are answered with an error. */
 	unsigned asked[RLK_OP_TRY + 1];
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;
@@ -182,6 +183,7 @@ struct sim_command {
 	char token[RLK_TOKEN_MAX];
 	uint32_t ttl_ms, longest_ms;
 	uint64_t fence, born_us;
+	uint64_t floor_from_us; /* If it is later, the fencing floor counts from this instead. */
 	struct rlk_ticket ticket;
 	unsigned caller;
 	uint32_t hash;
@@ -189,6 +191,7 @@ struct sim_command {
 	struct sim_part parts[SIM_PARTS_MAX]; /* Else these are named, one after the other. */
 	bool stray;			      /* It came when its connection had ended. */
 	bool shared;			      /* Of a reader. */
+	bool supplied;			      /* The program may use the token again. */
 	bool checked;			      /* Only by the process that logged in: */
 	const char *run_id;		      /* this one... */
 	unsigned promotion;		      /* ...promoted so often. */

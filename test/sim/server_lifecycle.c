@@ -148,7 +148,6 @@ void sim_set_clock(unsigned node, int64_t by_us)
 {
 	sim_note("node %u: its clock is set by %.3f ms", node, (double)by_us / 1000);
 	sim->servers[node].clock.base_us += (uint64_t)by_us;
-	sim->servers[node].was_set = true;
 	sim_judge_all();
 }
 

@@ -48,6 +48,7 @@ static inline uint64_t sim_clock_at(const struct sim_clock *clock, uint64_t at_u
 #include "server.h"
 /* After server.h. */
 #include "group.h"
+#include "judge_proof.h"
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
@@ -62,19 +63,22 @@ struct sim_queue {
 struct sim_conn {
 	struct sim_conn *prev, *next;
 	struct sim_client *client;
-	unsigned node;	     /* As the client counts. */
-	unsigned server;     /* Where it leads to. */
-	bool ear;	     /* It is there to listen... */
-	bool subscribed;     /* ...and the server knows. */
-	uint64_t noticed_us; /* The server sees its end then. */
-	bool detached;	     /* The client has let go of it: it hears nothing more. */
-	bool ending;	     /* Its end is on the way to the client. */
-	bool dead;	     /* The server process has gone. */
-	uint64_t ended_us;   /* When the client's end went; 0: it is there. */
-	uint64_t born_us;
-	uint64_t intact_us;	     /* Of the server, at the log-in. */
+	unsigned node;		 /* As the client counts. */
+	unsigned server;	 /* Where it leads to. */
+	bool ear;		 /* It is there to listen... */
+	bool subscribed;	 /* ...and the server knows. */
+	uint64_t noticed_us;	 /* The server sees its end then. */
+	bool detached;		 /* The client has let go of it: it hears nothing more. */
+	bool ending;		 /* Its end is on the way to the client. */
+	bool dead;		 /* The server process has gone. */
+	uint64_t ended_us;	 /* When the client's end went; 0: it is there. */
+	uint64_t closed_us;	 /* When the client let go of it. */
+	uint64_t born_us;	 /* For the fencing floor. */
+	uint64_t incarnation_us; /* The born that the server has stored. */
+	struct sim_standing standing;
+	bool was_admitted;	     /* Since the login, as a recheck has found. */
 	char run_id[RLK_RUN_ID_MAX]; /* Of the process that it has logged in to. */
-	unsigned promotion;
+	unsigned promotion, run;
 	uint64_t epoch; /* In which a group has confirmed the server; else 0. */
 	bool term_admitted;
 	struct sim_queue to_server, to_client;
@@ -105,6 +109,8 @@ void sim_conn_server_gone(struct sim_conn *conn, bool quietly);
 void sim_conn_wake(struct sim_conn *conn);
 /* Until when a partition of its group holds it up. */
 uint64_t sim_conn_cut_off_us(const struct sim_conn *conn);
+/* The set of servers that a release under this token may still reach, unless @except sent it. */
+uint32_t sim_conns_releasing(const char *token, size_t len, const struct sim_client *except);
 void sim_conns_free(void);
 
 /* ---- Clients --------------------------------------------------------------------------------- */
@@ -118,6 +124,8 @@ struct sim_link {
 	uint64_t failed_us;   /* When the node last answered too late, or with an error. */
 	uint64_t reused_us;   /* When a new node got the place of one that had left; or 0. */
 	struct sim_seen seen; /* At the last log-in. */
+	struct sim_acquaintance met;
+	uint64_t doubt_until_us; /* Until then, a release of a supplied token may be pending. */
 };
 
 enum sim_answer { SIM_UNANSWERED, SIM_FREE, SIM_HELD, SIM_UNKNOWN };
@@ -129,8 +137,8 @@ struct sim_client {
 	struct rlk_cluster cluster;
 	struct rlk_node nodes[SIM_NODES_MAX];
 	struct sim_link links[SIM_NODES_MAX];
-	unsigned route[SIM_NODES_MAX];			       /* The server behind each address. */
-	bool led_astray;				       /* Once, or now. */
+	unsigned route[SIM_NODES_MAX];	  /* The address of each node: a place. */
+	unsigned leads_to[SIM_NODES_MAX]; /* The server behind each address. */
 	uint64_t to_us[SIM_NODES_MAX], from_us[SIM_NODES_MAX]; /* Latency each way. */
 	uint64_t cut_until_us[SIM_NODES_MAX][2]; /* No packet passes before, each way. */
 	bool paused, killed, closing, stopped, gone;
@@ -148,6 +156,12 @@ struct sim_client {
 
 	/* connection.c */
 	bool has_strays[SIM_NODES_MAX]; /* A closed connection may still have commands under way. */
+
+	/* judge_proof.h */
+	struct sim_ledger *ledgers;
+	struct sim_past_lists lists[SIM_LISTS_KEPT];	     /* Latest first. */
+	uint64_t trusted_us[SIM_GROUPS_MAX][SIM_EPOCHS_MAX]; /* By its clock. */
+	uint64_t astray_us;
 
 	/* witness.c */
 	struct sim_group_link *groups[SIM_URLS_MAX];
@@ -214,7 +228,7 @@ struct sim_chain {
 	size_t token_len;
 	char token[RLK_TOKEN_MAX];
 	unsigned hands;
-	uint64_t since_us, until_us; /* By the world's time. */
+	uint64_t since_us, until_us, passed_us; /* By the world's time. */
 };
 
 /* What the judge knows of a resource. */
@@ -264,6 +278,8 @@ struct sim_lock {
 	uint64_t last_seen_us; /* ...and when that was new. Both by the client's clock. */
 	bool held_since_asked;
 	bool endless; /* It is waited for until it is had. */
+	struct sim_basis basis;
+	const struct sim_server *voters[SIM_NODES_MAX]; /* Who gave the last grant of each node. */
 	struct sim_rules rules;
 	struct sim_replies replies;
 	bool handed_over; /* Another client goes on with its token: it claims nothing any more. */
@@ -366,12 +382,11 @@ struct sim {
 	uint64_t slow_us;
 	unsigned stray_percent;		     /* Chance that a message survives its connection... */
 	uint64_t stray_min_us, stray_max_us; /* ...and how late it then is. */
-	uint64_t stray_limit_us;	     /* Lost if later than this; 0: no limit. */
 	unsigned stray_pounces; /* Percent: they come right before what its client sends next. */
 	uint64_t lazy_us;	/* How long a loop may take from an event to its turn. */
 
-	bool forgot;	   /* Keys may be missing anywhere. */
-	bool loose;	   /* The judge does not look (two holders are expected). */
+	bool forgot;	   /* A test has deleted keys, against SIM_VISIBLE_LOSS. */
+	bool loose;	   /* A test has broken an assumption, and expects two holders. */
 	bool thorough;	   /* The judge looks at everything after every event. */
 	unsigned overlaps; /* How often there were two holders, if so. */
 	unsigned surveys;  /* Queries that are not answered yet. */

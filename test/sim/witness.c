@@ -22,7 +22,7 @@ struct sim_question {
 	unsigned machine;
 	bool refused;
 	bool parked; /* It has arrived at a client that is paused. */
-	struct sim_view views[RLK_VOTERS_MAX];
+	struct sim_testimony said;
 	bool knows[SIM_MACHINES_MAX];
 };
 
@@ -69,7 +69,7 @@ static void describe_master(const struct sim_group *group, const struct sim_view
 	master->epoch = view->epoch;
 }
 
-static void testify(const struct sim_question *question)
+static void testify(struct sim_question *question)
 {
 	static struct rlk_member others[SIM_MACHINES_MAX];
 	const struct sim_group *group = question->link->url->group;
@@ -77,7 +77,7 @@ static void testify(const struct sim_question *question)
 
 	memcpy(said.id, group->witnesses[question->machine].member.id, sizeof said.id);
 	for (unsigned slot = 0; slot < group->slots; slot++) {
-		describe_master(group, &question->views[slot], &said.masters[slot]);
+		describe_master(group, &question->said.views[slot], &said.masters[slot]);
 	}
 	for (unsigned i = 0; i < group->machines; i++) {
 		if (question->knows[i] && i != question->machine) {
@@ -85,6 +85,8 @@ static void testify(const struct sim_question *question)
 			said.down += !group->witnesses[i].up;
 		}
 	}
+	question->said.total = said.total;
+	sim_groups_testified(question->client, question->link, question->machine, &question->said);
 	rlk_group_answered(&question->link->core, &question->entry->core, &said, others,
 			   said.total - 1);
 }
@@ -137,7 +139,7 @@ static void on_question(void *data)
 	question->refused = !witness->up || (entry->connected && entry->resets != witness->resets);
 	entry->connected = true;
 	entry->resets = witness->resets;
-	memcpy(question->views, witness->views, sizeof witness->views);
+	memcpy(question->said.views, witness->views, sizeof witness->views);
 	memcpy(question->knows, witness->knows, sizeof witness->knows);
 	sim_at(arrival_us(question->client), on_answer, question);
 }
@@ -172,6 +174,7 @@ static void ask(struct rlk_group *group, struct rlk_witness *witness)
 	question->link = link;
 	question->entry = entry;
 	question->machine = machine;
+	question->said.asked_us = sim_client_now(question->client);
 	RLK_LIST_ADD(sim->questions, question);
 	sim_at(arrival_us(question->client), on_question, question);
 }
@@ -260,7 +263,7 @@ void sim_conn_route(struct sim_conn *conn)
 		conn->epoch = term->group->masters[term->voter].epoch;
 	}
 	conn->server = place->group == NULL
-			       ? conn->client->route[conn->node]
+			       ? conn->client->leads_to[conn->client->route[conn->node]]
 			       : sim_group_server(place->group, place->slot, host)->index;
 }
 

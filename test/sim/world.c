@@ -259,6 +259,7 @@ void sim_end(void)
 	}
 	while ((client = sim->clients) != NULL) {
 		sim->clients = client->next;
+		sim_votes_free(client);
 		free(client);
 	}
 	free(sim->events);

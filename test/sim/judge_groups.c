@@ -1,0 +1,127 @@
+/* judge_groups.c - a client trusts a master for exactly as long as the witnesses vouch for it.
+ *
+ *   1. Trust needs a majority of distinct witnesses that have named the master with one epoch. It
+ *      ends 3 s, less drift, after the first of them was asked.
+ *   2. It ends at once if the master itself has reported a later epoch.
+ *   3. While the witnesses agree, it lasts for all of that time.
+ *
+ * The other judges may read a node's trust from the core, because it is checked here. */
+#include "judge.h"
+
+#define TRUST_MS 3000
+
+/* ---- Reigns: successive epochs with the same master ------------------------------------------ */
+
+static bool is_known(const struct sim_group *group, unsigned slot, uint64_t epoch)
+{
+	unsigned informed = 0;
+
+	for (unsigned i = 0; i < group->machines; i++) {
+		informed += group->witnesses[i].views[slot].epoch >= epoch;
+	}
+	return 2 * informed > group->machines;
+}
+
+void sim_groups_changed(struct sim_group *group)
+{
+	for (unsigned i = 1; i <= group->epoch; i++) {
+		struct sim_epoch *epoch = &group->epochs[i];
+
+		if (epoch->first == i && epoch->known_us == 0 && is_known(group, epoch->slot, i)) {
+			epoch->known_us = sim->now_us;
+		}
+	}
+}
+
+uint64_t sim_groups_reign_us(const struct sim_group *group, uint64_t epoch)
+{
+	return group->epochs[group->epochs[epoch].first].known_us;
+}
+
+/* ---- Trust ----------------------------------------------------------------------------------- */
+
+/* By the client's clock: until when the latest answers confirm the master of @epoch. */
+static uint64_t confirmed_until_us(const struct sim_client *client,
+				   const struct sim_group_link *link, unsigned slot, uint64_t epoch)
+{
+	uint64_t asked_us[SIM_MACHINES_MAX];
+	unsigned agree = 0, total = SIM_MACHINES_MAX;
+
+	for (unsigned i = 0; i < link->url->group->machines; i++) {
+		const struct sim_testimony *said = &link->said[i];
+
+		if (said->views[slot].epoch == epoch) {
+			asked_us[agree++] = said->asked_us;
+			total = said->total < total ? said->total : total;
+		}
+	}
+	if (2 * agree <= total) {
+		return 0;
+	}
+	return rlk_kth(asked_us, agree, agree - total / 2) + sim_validity_us(client, TRUST_MS);
+}
+
+void sim_groups_testified(struct sim_client *client, struct sim_group_link *link, unsigned machine,
+			  const struct sim_testimony *said)
+{
+	const struct sim_group *group = link->url->group;
+
+	link->said[machine] = *said;
+	for (unsigned slot = 0; slot < group->slots; slot++) {
+		uint64_t epoch = said->views[slot].epoch;
+		uint64_t until_us = confirmed_until_us(client, link, slot, epoch);
+		uint64_t *trusted_us = &client->trusted_us[group->index][epoch];
+
+		*trusted_us = until_us > *trusted_us ? until_us : *trusted_us;
+	}
+}
+
+static bool all_agree(const struct sim_group_link *link, unsigned slot, uint64_t epoch)
+{
+	const struct sim_group *group = link->url->group;
+
+	for (unsigned i = 0; i < group->machines; i++) {
+		if (link->said[i].views[slot].epoch != epoch) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void check_trust(const struct sim_conn *conn, const struct sim_group_link *link)
+{
+	const struct sim_client *client = conn->client;
+	const struct sim_server *server = &sim->servers[conn->server];
+	const struct sim_testimony *own = &link->said[server->host];
+	uint64_t believed_us = client->nodes[conn->node].term.trusted_until_us;
+	uint64_t now_us = sim_client_now(client);
+
+	if (believed_us <= now_us) {
+		sim_fail_if(all_agree(link, server->slot, conn->epoch) &&
+				    now_us < confirmed_until_us(client, link, server->slot,
+								conn->epoch),
+			    "client %u distrusts node %u, which its witnesses have confirmed",
+			    client->index, server->index);
+		return;
+	}
+	sim_fail_if(believed_us > client->trusted_us[server->group->index][conn->epoch],
+		    "client %u trusts node %u for longer than a majority vouches for it",
+		    client->index, server->index);
+	sim_fail_if(server->group->kind == SIM_CLUSTER &&
+			    own->views[server->slot].epoch > conn->epoch &&
+			    now_us < own->asked_us + sim_validity_us(client, TRUST_MS),
+		    "client %u trusts node %u, which has reported a later epoch", client->index,
+		    server->index);
+}
+
+void sim_groups_turn(const struct sim_client *client)
+{
+	for (unsigned i = 0; sim->group_count > 0 && i < client->cluster.node_count; i++) {
+		const struct sim_conn *conn = client->links[i].conn;
+
+		if (conn != NULL && conn->epoch != 0) {
+			check_trust(conn,
+				    client->groups[sim->places[client->route[i]].url - sim->urls]);
+		}
+	}
+}

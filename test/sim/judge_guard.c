@@ -1,0 +1,211 @@
+/* judge_guard.c - a client's restart guard is neither too short nor too long.
+ *
+ *   1. No ordinary vote counts until the longest lease is over that the server may have forgotten,
+ *      or that a former master may have granted.
+ *   2. No early vote counts while the server shows a loss of data within that time, or after the
+ *      client has seen it take over the address.
+ *   3. Only an admission of the same process and data ends a guard sooner.
+ *   4. The client waits no longer than what it has seen requires.
+ *
+ * The other judges may read a node's guard from the core, because it is checked here. */
+#include "core/validity.h"
+#include "judge.h"
+
+#define TRUST_US UINT64_C(3000000)
+/* Servers report their uptime in whole seconds. */
+#define UPTIME_GRAIN_US 2000000
+
+static uint64_t later(uint64_t a_us, uint64_t b_us)
+{
+	return a_us > b_us ? a_us : b_us;
+}
+
+static uint64_t with_drift_us(const struct sim_conn *conn, uint64_t us)
+{
+	return us + (us * conn->client->cluster.config.drift_ppm + 999999) / 1000000 + 2000;
+}
+
+static uint64_t max_ttl_us(const struct sim_conn *conn)
+{
+	return rlk_us(conn->client->cluster.config.max_ttl_ms);
+}
+
+static bool has_guard(const struct sim_conn *conn)
+{
+	const struct rlk_config *config = &conn->client->cluster.config;
+
+	return conn->epoch != 0 ? config->guard || config->durable
+				: config->guard && !config->durable;
+}
+
+/* By the server's clock and records: the end of a guard for data from @born_us. */
+static uint64_t recorded_end_us(const struct sim_conn *conn, const struct rlk_enrolment *enrolment,
+				uint64_t born_us)
+{
+	uint64_t guard_us = with_drift_us(conn, max_ttl_us(conn));
+
+	if (conn->epoch == 0) {
+		return born_us + guard_us;
+	}
+	return enrolment->term_us + TRUST_US + (enrolment->term_admitted ? 0 : guard_us);
+}
+
+/* ---- Long enough ----------------------------------------------------------------------------- */
+
+/* The records are made by scripts, which may be wrong too. */
+static void add_reign(struct sim_conn *conn, const struct rlk_enrolment *enrolment)
+{
+	const struct sim_server *server = &sim->servers[conn->server];
+	struct sim_standing *standing = &conn->standing;
+	uint64_t reign_us = sim_groups_reign_us(server->group, conn->epoch);
+
+	standing->alone_us = sim_clock_when(&server->clock, enrolment->term_us + TRUST_US);
+	if (!enrolment->term_admitted) {
+		standing->fence_floor = enrolment->term_us + TRUST_US + RLK_FENCE_DELTA_US;
+	}
+	sim_fail_if(reign_us != 0 && enrolment->term_us < sim_clock_at(&server->clock, reign_us),
+		    "node %u continues a term from before it replaced another master",
+		    server->index);
+}
+
+static void add_loss(struct sim_conn *conn)
+{
+	const struct sim_acquaintance *met = &conn->client->links[conn->node].met;
+	const struct sim_server *server = &sim->servers[conn->server];
+	struct sim_standing *standing = &conn->standing;
+	bool was_replaced = server->replaced_us == server->lost_us;
+	bool sees_switch = was_replaced && met->login_us < server->lost_us &&
+			   met->login_us > server->statistics.since_us + UPTIME_GRAIN_US &&
+			   server->run_id[0] != '\0';
+
+	/* SIM_STABLE_ADDRESSES: other clients cannot tell that it has taken over. */
+	if (server->lost_us <= server->vouched_us || (was_replaced && !sees_switch) || sim->loose) {
+		return;
+	}
+	standing->ordinary_us = later(standing->ordinary_us, server->lost_us + max_ttl_us(conn));
+	if (sees_switch) {
+		standing->early_us = standing->ordinary_us = sim->now_us + max_ttl_us(conn);
+	}
+}
+
+void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrolment)
+{
+	const struct sim_server *server = &sim->servers[conn->server];
+	struct sim_standing *standing = &conn->standing;
+	uint64_t born_us = enrolment->born_us;
+	bool may_be_early = !conn->client->cluster.config.may_change && server->intact_us < born_us;
+
+	standing->login_us = sim->now_us;
+	if (!enrolment->enrolled || !has_guard(conn)) {
+		return;
+	}
+	standing->ordinary_us =
+		sim_clock_when(&server->clock, recorded_end_us(conn, enrolment, born_us));
+	standing->early_us = sim_clock_when(
+		&server->clock,
+		recorded_end_us(conn, enrolment, may_be_early ? server->intact_us : born_us));
+	if (conn->epoch != 0) {
+		add_reign(conn, enrolment);
+	} else if (server->group == NULL) {
+		add_loss(conn);
+	}
+}
+
+static bool waits_until(const struct sim_client *client, uint64_t believed_us, uint64_t due_us)
+{
+	return due_us <= sim->now_us || believed_us >= sim_clock_at(&client->clock, due_us);
+}
+
+static void check_long_enough(const struct sim_conn *conn)
+{
+	const struct sim_client *client = conn->client;
+	const struct rlk_node *node = &client->nodes[conn->node];
+
+	sim_fail_if(!waits_until(client, node->guard_until_us, conn->standing.ordinary_us),
+		    "client %u ends the guard of node %u too soon", client->index, conn->node);
+	sim_fail_if(!waits_until(client, node->young_until_us, conn->standing.early_us),
+		    "client %u lets node %u vote early too soon", client->index, conn->node);
+}
+
+void sim_guard_rechecked(struct sim_conn *conn)
+{
+	if (conn->was_admitted && conn->epoch == 0) {
+		conn->standing.early_us = conn->standing.ordinary_us = 0;
+	}
+	check_long_enough(conn);
+}
+
+/* ---- No longer ------------------------------------------------------------------------------- */
+
+bool sim_was_astray(const struct sim_client *client, uint64_t since_us)
+{
+	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+		const struct sim_acquaintance *met = &client->links[i].met;
+
+		if (met->login_us != 0 && met->server < SIM_NODES_MAX &&
+		    met->server != client->route[i]) {
+			return true;
+		}
+	}
+	return client->astray_us != 0 && client->astray_us >= since_us;
+}
+
+/* By the client's clock. */
+static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolment *enrolment,
+			  uint64_t born_us)
+{
+	const struct sim_client *client = conn->client;
+	uint64_t left_us =
+		rlk_until(recorded_end_us(conn, enrolment, born_us), enrolment->node_now_us);
+	uint64_t until_us =
+		sim_client_now(client) + (left_us == 0 ? 0 : with_drift_us(conn, left_us));
+	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
+
+	/* Law of silence: a client cannot tell when, since its last login, the server took over. */
+	if (changed_us != 0 && conn->epoch == 0) {
+		until_us =
+			later(until_us,
+			      sim_clock_at(&client->clock, changed_us) +
+				      with_drift_us(conn, with_drift_us(conn, max_ttl_us(conn))));
+	}
+	return until_us;
+}
+
+static void check_short_enough(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
+{
+	const struct sim_client *client = conn->client;
+	const struct rlk_node *node = &client->nodes[conn->node];
+	uint64_t born_us = enrolment->born_us;
+	uint64_t age_us = client->cluster.config.may_change
+				  ? 0
+				  : rlk_history_age_us(&enrolment->history, born_us);
+
+	sim_fail_if(node->guard_until_us > latest_us(conn, enrolment, born_us) ||
+			    node->young_until_us >
+				    latest_us(conn, enrolment, rlk_until(born_us, age_us)),
+		    "client %u withholds the vote of node %u for too long", client->index,
+		    conn->node);
+}
+
+void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment *enrolment)
+{
+	struct sim_client *client = conn->client;
+	struct sim_acquaintance *met = &client->links[conn->node].met;
+	bool was_astray = sim_was_astray(client, RLK_NEVER);
+
+	if (!enrolment->enrolled) {
+		return;
+	}
+	if (met->login_us != 0 && (met->born_us != enrolment->born_us ||
+				   sim->servers[conn->server].lost_us >= met->login_us)) {
+		met->changed_us = sim->now_us;
+	}
+	met->login_us = conn->standing.login_us;
+	met->server = conn->server;
+	met->born_us = enrolment->born_us;
+	if (was_astray || sim_was_astray(client, RLK_NEVER)) {
+		client->astray_us = sim->now_us;
+	}
+	check_long_enough(conn);
+	check_short_enough(conn, enrolment);
+}
