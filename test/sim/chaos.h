@@ -85,7 +85,8 @@ enum chaos_actors {
 	CHAOS_LISTS,
 	CHAOS_JOBS,
 	CHAOS_RIVAL,
-	CHAOS_GROUPS
+	CHAOS_GROUPS,
+	CHAOS_PERMITS
 };
 
 /* What a user does most. */
@@ -103,7 +104,8 @@ struct chaos_slot {
 	struct rlk_lock_config config;
 	char token[RLK_TOKEN_MAX + 1]; /* Of its own; or none. */
 	struct sim_lock *lock;
-	uint32_t acts, tells; /* Ordinals. */
+	const struct sim_client *former; /* It had the token before, and may still use it. */
+	uint32_t acts, tells;		 /* Ordinals. */
 	enum chaos_habit habit;
 };
 
@@ -116,8 +118,9 @@ struct chaos_fate {
 struct chaos {
 	struct tape *tape;    /* NULL: nothing is recorded. */
 	struct sim_dice dice; /* Of the cast. */
-	uint32_t ttl_ms;
-	uint64_t pace_us; /* How fast things happen: the TTL, or much less. */
+	uint32_t ttl_ms;      /* Of most locks. */
+	bool defaults;	      /* All options have their defaults. */
+	uint64_t pace_us;     /* How fast things happen: the TTL, or much less. */
 	uint64_t end_us;
 	uint64_t quiet_until_us; /* No random actions or faults before then. */
 	bool over;		 /* Users and trouble have stopped. */
@@ -136,6 +139,8 @@ struct chaos {
 	uint64_t clock_set_us[SIM_NODES_MAX];
 	bool client_rates, client_clocks, uneven;
 	uint32_t replaceable;	      /* Nodes that may be replaced without a trace. */
+	uint32_t crossed;	      /* Servers whose addresses may lead to one another. */
+	bool switches;		      /* Addresses may pass to servers that have been used. */
 	bool durable;		      /* Every node keeps its data. */
 	bool stages_rival, has_rival; /* See chaos_rival.c. */
 	unsigned client_count, slot_count;
@@ -168,6 +173,8 @@ void chaos_replace_lock(struct chaos_slot *slot);
 void chaos_users_start(void);
 /* It ends, and another takes its place. */
 void chaos_close_client(unsigned client, struct sim_dice *dice);
+/* May the slot use its token, which a former client may have had? */
+bool chaos_has_token(struct chaos_slot *slot);
 /* Close the clients that are draining. */
 void chaos_close_drained(void);
 /* A moment to come, rather one at which something ends. */
@@ -179,6 +186,8 @@ extern const char *const chaos_troubles[];
 void chaos_trouble_start(void);
 /* Trouble for that client, while what it has just done is under way. */
 void chaos_trouble_soon(struct sim_client *client, struct sim_dice *dice);
+/* The client's address of that node leads to another server, if the schedule has one for it. */
+void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice *dice);
 void chaos_heal(void);
 /* Call after sim_end(). */
 void chaos_faults_free(void);
@@ -212,6 +221,8 @@ void chaos_lists_set(uint32_t old, uint32_t new, struct sim_dice *dice);
 /* A new client, with the lists that are in its settings now. */
 struct sim_client *chaos_lists_client(unsigned index);
 void chaos_lists_start(void);
+/* The nodes that are in the same lists as this one. */
+uint32_t chaos_lists_peers(unsigned node);
 /* Is a majority of each list left without them? */
 bool chaos_lists_can_do_without(uint32_t nodes);
 /* The nodes that are half of a list, while clients may have no list in common. The assumptions do
@@ -228,6 +239,11 @@ void chaos_failovers_end(void);
 /* chaos_jobs.c */
 void chaos_jobs_start(void);
 
+/* chaos_permits.c: from now on; release all from now on; and the number of waiters. */
+void chaos_permits_start(void);
+void chaos_permits_end(void);
+unsigned chaos_permits_waiting(void);
+
 /* chaos_foreign.c */
 void chaos_foreigner_start(void);
 void chaos_foreigner_end(void);
@@ -238,6 +254,8 @@ void chaos_deleted(void);
 /* chaos_recovery.c: let go of everything, and look at what is left. */
 void chaos_recover(void);
 void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status);
+/* Within this time, late commands have arrived, their keys have expired, and guards are over. */
+uint64_t chaos_aftermath_us(void);
 /* How far the clocks of the nodes are apart. */
 uint64_t chaos_spread_ms(void);
 /* True if @lock is fenced, and the clocks have drifted so far apart that no token suits a quorum of

@@ -107,7 +107,7 @@ static void end_trusted_connections(const struct sim_server *server)
 {
 	uint64_t deposed_us = machine_of(server->group, server->host)->deposed_us[server->slot];
 
-	if (server->group->kind == SIM_CLUSTER &&
+	if (sim_assumes(SIM_STEADY_WITNESSES) && server->group->kind == SIM_CLUSTER &&
 	    (deposed_us == 0 || sim->now_us < deposed_us + TRUST_US)) {
 		sim_end_connections(server->index, false);
 	}
@@ -185,13 +185,23 @@ static void crash(struct sim_group *group, unsigned machine, struct sim_dice *di
 	sim_at(sim->now_us + any_time_us(dice) / 4, on_restart, machine_of(group, machine));
 }
 
+/* All Sentinels restart from a template, which names the first master. */
+static void reset_witnesses(struct sim_group *group)
+{
+	for (unsigned i = 0; i < group->machines; i++) {
+		group->witnesses[i].views[0] = (struct sim_view){.host = 0, .epoch = 1};
+	}
+}
+
 static void strike(struct sim_group *group, struct sim_dice *dice)
 {
 	unsigned slot = (unsigned)dice_between(dice, 0, group->slots - 1);
 	unsigned machine = (unsigned)dice_between(dice, 0, group->machines - 1);
 	unsigned master = group->views[slot].host, roll = (unsigned)dice_between(dice, 0, 99);
 
-	if (roll < 20) {
+	if (!sim_assumes(SIM_STEADY_WITNESSES) && group->kind == SIM_SENTINEL && roll >= 70) {
+		reset_witnesses(group);
+	} else if (roll < 20) {
 		change_master(group, slot, dice);
 	} else if (roll < 45) {
 		partition(group, 1U << master | (dice_chance(dice, 30) ? 1U << machine : 0), dice);

@@ -54,23 +54,9 @@ static void storm(struct fault *fault)
 	}
 }
 
-/* May another client go on with this client's tokens? Not if commands are on their way that would
- * hit its lease. */
-static bool owes_nothing(const struct sim_client *client)
-{
-	unsigned i;
-
-	for (i = 0; i < sim->node_count; i++) {
-		if (client->nodes[i].in_flight > 0 || client->nodes[i].debt_count > 0) {
-			return false;
-		}
-	}
-	return true;
-}
-
 static void kill(struct sim_client *client, struct sim_dice *dice)
 {
-	bool same_tokens = dice_chance(dice, 60) && owes_nothing(client);
+	bool same_tokens = dice_chance(dice, 60);
 	struct sim_lock *lock;
 	unsigned i;
 
@@ -97,11 +83,37 @@ static void set_clock(unsigned node, struct sim_dice *dice)
 	bool back = dice_chance(dice, 50) && (chaos->durable || !chaos->fenced);
 	int64_t by_us = (int64_t)(dice_chance(dice, 50) ? most_us : dice_between(dice, 0, most_us));
 
-	if (chaos->clock_set_us[node] + 3000 * (uint64_t)chaos->ttl_ms > sim->now_us) {
+	if (!sim_assumes(SIM_STEADY_CLOCKS)) {
+		by_us = (int64_t)dice_between(dice, 0, chaos->pace_us);
+	} else if (chaos->clock_set_us[node] + 3000 * (uint64_t)sim->config.max_ttl_ms >
+		   sim->now_us) {
 		return;
 	}
 	chaos->clock_set_us[node] = sim->now_us;
 	sim_set_clock(node, back ? -by_us : by_us);
+}
+
+static void lead(struct sim_client *client, unsigned address, unsigned server)
+{
+	if (client->leads_to[address] == server) {
+		return;
+	}
+	sim_note("client %u: address %u leads to node %u", client->index, address, server);
+	client->leads_to[address] = server;
+	for (unsigned i = 0; i < client->cluster.node_count; i++) {
+		if (client->route[i] == address) {
+			sim_break(client, i);
+		}
+	}
+}
+
+void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice *dice)
+{
+	unsigned server = (unsigned)dice_between(dice, 0, sim->node_count - 1);
+
+	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0) {
+		lead(client, node, server);
+	}
 }
 
 static void harm_client(struct fault *fault)
@@ -149,9 +161,7 @@ static void harm_client(struct fault *fault)
 		sim_ear_lie(fault->client, fault->node, dice);
 		break;
 	case CHAOS_TWIN:
-		fault->client->leads_to[fault->node] =
-			(unsigned)dice_between(dice, 0, sim->node_count - 1);
-		sim_break(fault->client, fault->node);
+		chaos_lead_astray(fault->client, fault->node, dice);
 		break;
 	default:
 		break;
@@ -227,14 +237,6 @@ static void mend_node(unsigned node)
 	}
 }
 
-static void mend_route(struct sim_client *client, unsigned node)
-{
-	if (client->leads_to[node] != node && !chaos->groups) {
-		client->leads_to[node] = node;
-		sim_break(client, node);
-	}
-}
-
 static void mend_client(struct sim_client *client)
 {
 	client->fail_percent = 0;
@@ -263,7 +265,7 @@ static void on_mend(void *data)
 		chaos_switch_syncing(fault->node);
 		break;
 	case CHAOS_TWIN:
-		mend_route(fault->client, fault->node);
+		lead(fault->client, fault->node, fault->node);
 		break;
 	case CHAOS_CLIENT_PAUSE:
 	case CHAOS_SUSPEND:
@@ -315,7 +317,8 @@ static struct fault *draw_fault(struct sim_dice *dice)
 static bool aim(struct fault *fault)
 {
 	const unsigned of_data = 1U << CHAOS_CRASH | 1U << CHAOS_SAVE | 1U << CHAOS_NODE_CLOCK |
-				 1U << CHAOS_BARRED | 1U << CHAOS_SYNC | 1U << CHAOS_WIPE;
+				 1U << CHAOS_BARRED | 1U << CHAOS_SYNC | 1U << CHAOS_WIPE |
+				 1U << CHAOS_REPLACE | 1U << CHAOS_TAKE_OVER;
 	const struct sim_place_use *place = &sim->places[fault->node];
 
 	if (place->group != NULL &&
@@ -417,7 +420,7 @@ void chaos_heal(void)
 		for (unsigned i = 0; i < sim->node_count; i++) {
 			client->cut_until_us[i][SIM_TO_SERVER] = 0;
 			client->cut_until_us[i][SIM_TO_CLIENT] = 0;
-			mend_route(client, i);
+			lead(client, i, i);
 			client->to_us[i] = client->from_us[i] = 100; /* Below any timeout. */
 		}
 	}

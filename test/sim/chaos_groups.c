@@ -85,7 +85,7 @@ static void draw_servers(struct sim_group *group, struct sim_dice *dice)
 	struct sim_clock clock = {0};
 
 	for (unsigned host = 0; host < SIM_HOSTS; host++) {
-		if (host == 0 || !chaos->fenced) {
+		if (host == 0 || !chaos->fenced || !sim_assumes(SIM_STEADY_CLOCKS)) {
 			clock.base_us = SIM_WALL_US + dice_between(dice, 0, 500000);
 			clock.ppm = chaos_rate_ppm(dice);
 		}
@@ -110,7 +110,8 @@ static void on_admit(void *data)
 	}
 }
 
-/* The administrator is right that there are no leases, since no guard can be over yet. */
+/* SIM_VISIBLE_LOSS: the administrator is right that there are no leases, since no guard can be over
+ * yet. */
 static void make_new(struct sim_group *group, struct sim_dice *dice)
 {
 	for (unsigned slot = 0; slot < group->slots; slot++) {

@@ -124,7 +124,7 @@ void chaos_jobs_start(void)
 	struct sim_dice dice = dice_for(sim->seed, CHAOS_JOBS);
 	unsigned i;
 
-	/* With a TTL of a minute, a job would outlast the schedule. */
+	/* Law of leftovers: a job's keys are left on purpose. */
 	if (!chaos->patient && dice_chance(&dice, JOBS_PERCENT)) {
 		for (i = 0; i < JOBS_MAX; i++) {
 			plan(i, &dice);

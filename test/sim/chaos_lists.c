@@ -10,11 +10,6 @@
 #include "core/validity.h"
 #include "redis/wire.h"
 
-/* The old nodes may have granted fencing tokens so much above those that the new ones grant; and
- * clocks differ by less than a second. That is longer than a schedule lasts, so with fencing tokens
- * the last step is taken only if the lists share a majority; docs/model has the others. */
-#define FENCES_US (2 * RLK_FENCE_DELTA_US + 1000000)
-
 enum step { OLD, BOTH, NEW, STEPS };
 
 static struct {
@@ -58,6 +53,13 @@ struct sim_client *chaos_lists_client(unsigned index)
 	return sim_client_new();
 }
 
+uint32_t chaos_lists_peers(unsigned node)
+{
+	uint32_t old = change.lists[OLD].nodes[0], new = change.lists[NEW].nodes[0];
+
+	return ((old >> node & 1) != 0 ? old : ~old) & ((new >> node & 1) != 0 ? new : ~new);
+}
+
 bool chaos_lists_can_do_without(uint32_t nodes)
 {
 	return rlk_lists_agree(&change.lists[BOTH], ~nodes);
@@ -96,13 +98,21 @@ static void check(void)
 	}
 }
 
+/* The old nodes may have granted fencing tokens so much above those that the new ones grant. */
+static uint64_t fences_us(void)
+{
+	return chaos->fenced ? 2 * RLK_FENCE_DELTA_US + rlk_us(chaos_spread_ms()) : 0;
+}
+
 /* Since when may clients be at "new"? RLK_NEVER: not yet known. */
 static uint64_t old_is_over_us(void)
 {
+	if (!sim_assumes(SIM_CLIENTS_AGREE)) {
+		return 0;
+	}
 	return rlk_lists_fit(&change.lists[OLD], &change.lists[NEW])
 		       ? 0 /* These have a majority in common. */
-		       : rlk_later(sim_leases_over_us(change.clean_us),
-				   chaos->fenced ? FENCES_US : 0);
+		       : rlk_later(sim_leases_over_us(change.clean_us), fences_us());
 }
 
 /* The client gets the lists of that step: as it runs, or by a new start. */
@@ -192,5 +202,11 @@ void chaos_lists_start(void)
 		}
 	}
 	chaos->end_us = sim->now_us + dice_between(&dice, 2 * chaos->pace_us, 8 * chaos->pace_us);
+	/* Leave time for the last step. The wait for fencing tokens fits only the slow schedules.
+	 */
+	if (!chaos->patient && !chaos->groups) {
+		chaos->end_us += rlk_us(sim->config.max_ttl_ms - chaos->ttl_ms) +
+				 (chaos->defaults ? fences_us() : 0);
+	}
 	chaos_next(CHAOS_LISTS, 0, next_us(&dice), on_step, NULL);
 }

@@ -23,6 +23,7 @@ void chaos_crash(unsigned node, struct sim_dice *dice)
 	bool keeps_all = chaos->durable || (server->durable && !dice_chance(dice, 30)) ||
 			 (!server->durable && server->data.synced);
 
+	keeps_all &= sim_assumes(SIM_VISIBLE_LOSS);
 	sim_stop(node, keeps_all ? SIM_KEEPS_ALL : memory, dice_chance(dice, 30));
 }
 
@@ -30,14 +31,14 @@ void chaos_crash(unsigned node, struct sim_dice *dice)
  * docs/operations.md says. */
 void chaos_promote(unsigned node, struct sim_dice *dice)
 {
-	/* Another library knows no restart guard. */
+	/* SIM_CLIENTS_AGREE: another library knows no restart guard. */
 	bool keeps_all = chaos->durable || chaos->foreign;
 	enum sim_memory memory = keeps_all ? SIM_KEEPS_ALL : any_memory(dice);
 
 	if (!sim->servers[node].replica || !dice_chance(dice, 50)) {
 		return;
 	}
-	if (chaos->may_change && dice_chance(dice, 50)) {
+	if ((chaos->may_change || !sim_assumes(SIM_VISIBLE_LOSS)) && dice_chance(dice, 50)) {
 		sim_promote(node, memory);
 	} else {
 		sim_promote_anew(node, memory);
@@ -94,6 +95,9 @@ void chaos_draw_histories(void)
 			sim_never_used(i);
 		}
 	}
+	if (!sim_assumes(SIM_STABLE_ADDRESSES)) {
+		chaos->replaceable = UINT32_MAX;
+	}
 }
 
 /* A client that knew the old server would give the new one away. So a client that has nothing at
@@ -117,6 +121,31 @@ static void forget_server(struct sim_client *client, unsigned server)
 	}
 }
 
+static bool all_have_met(unsigned node)
+{
+	for (unsigned i = 0; i < chaos->client_count; i++) {
+		const struct sim_acquaintance *met = &chaos->clients[i]->links[node].met;
+
+		if (met->server != node || met->login_us <= sim->servers[node].lost_us) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* A used server takes over. It is restarted first, unless every client can see the switch. */
+static void install_used(unsigned node, struct sim_dice *dice)
+{
+	bool is_visible = chaos->switches && all_have_met(node);
+
+	sim_switch(node, dice_chance(dice, 50));
+	if (!is_visible && sim_assumes(SIM_STABLE_ADDRESSES)) {
+		sim_save(node);
+		sim_stop(node, SIM_FORGETS_SOME, false);
+		sim_start(node);
+	}
+}
+
 void chaos_replace(unsigned node, struct sim_dice *dice)
 {
 	unsigned i;
@@ -124,7 +153,10 @@ void chaos_replace(unsigned node, struct sim_dice *dice)
 	if (!sim->servers[node].up) {
 		return;
 	}
-	if ((chaos->may_change || (chaos->replaceable >> node & 1) != 0) && dice_chance(dice, 80)) {
+	if (chaos->switches || dice_chance(dice, 10)) {
+		install_used(node, dice);
+	} else if ((chaos->may_change || (chaos->replaceable >> node & 1) != 0) &&
+		   dice_chance(dice, 80)) {
 		sim_replace(node, SIM_FORGETS_ALL, any_age_us(dice));
 		for (i = 0; i < chaos->client_count; i++) {
 			forget_server(chaos->clients[i], node);
@@ -144,7 +176,8 @@ void chaos_wipe(unsigned node, struct sim_dice *dice)
 	const struct sim_server *server = &sim->servers[node];
 	enum sim_wipe how = (enum sim_wipe)dice_between(dice, 0, SIM_WIPES - 1);
 
-	/* Only the list of lives shows a deletion, and the oldest clients keep none. */
+	/* SIM_VISIBLE_LOSS: only the list of lives shows a deletion, and the oldest clients keep
+	 * none. */
 	if (server->up && !server->replica && (how != SIM_DELETION || server->data.listed > 0)) {
 		sim_wipe(node, how);
 	}
@@ -191,7 +224,8 @@ static bool answers(const struct sim_server *server)
 }
 
 /* It comes late. If the server was restarted or promoted meanwhile, the connection is closed, and
- * it does not come at all, unless there is a proxy in between. No server is wiped meanwhile. */
+ * it does not come at all, unless there is a proxy in between. SIM_VISIBLE_LOSS: no server is wiped
+ * meanwhile. */
 static void on_word(void *data)
 {
 	struct visit *visit = data;
@@ -233,7 +267,8 @@ static void look_at_all(struct sim_dice *dice, bool is_true)
 	sim_note("%u nodes look new", new);
 	for (i = 0; i < sim->node_count; i++) {
 		/* If all look new and are not, nothing can tell. */
-		if (sim_may_vouch(new) && (is_true || new < sim->node_count)) {
+		if (sim_may_vouch(new) &&
+		    (is_true || new < sim->node_count || !sim_assumes(SIM_VISIBLE_LOSS))) {
 			sim_at(sim->now_us + dice_between(dice, 0, chaos->pace_us), on_word,
 			       visits[i]);
 		} else {

@@ -98,8 +98,9 @@ static void on_trouble(void *data)
 	default:
 		return;
 	}
-	sim_at(sim->now_us + pause_us(broken) + dice_between(dice, 10000, 100000), on_trouble,
-	       broken);
+	sim_at(sim->now_us + pause_us(broken) +
+		       dice_between(dice, 10000, chaos->defaults ? 5000000 : 100000),
+	       on_trouble, broken);
 }
 
 static void leave_keys(unsigned node)
@@ -131,12 +132,6 @@ static void slow_down(struct sim_client *client, unsigned node)
 	client->to_us[node] = 2000 * (uint64_t)sim->config.node_timeout_ms;
 }
 
-static void lead_astray(struct sim_client *client, unsigned node)
-{
-	client->leads_to[node] = (node + 1) % sim->node_count;
-	sim_break(client, node);
-}
-
 static void break_node(struct broken_node *broken)
 {
 	switch (broken->how) {
@@ -165,7 +160,9 @@ static void break_node(struct broken_node *broken)
 		raise_fences(broken->node);
 		break;
 	case IS_ELSEWHERE:
-		for_each_client(lead_astray, broken->node);
+		for (unsigned i = 0; i < chaos->client_count; i++) {
+			chaos_lead_astray(chaos->clients[i], broken->node, &broken->dice);
+		}
 		break;
 	default:
 		on_trouble(broken);
@@ -258,9 +255,10 @@ void chaos_minority(void)
 {
 	struct sim_dice dice = dice_for(sim->seed, 4711);
 	/* What was left behind before is over then, and so is each restart guard. */
-	uint64_t settled_us = 3000000 + (chaos->patient ? 0 : 3000 * (uint64_t)chaos->ttl_ms);
+	uint64_t settled_us = 3000000 + chaos_aftermath_us();
 
-	/* With little room for requests, pending releases fill the healthy nodes, too. */
+	/* Law of resources: with little room for requests, pending releases fill the healthy nodes,
+	 * too. */
 	if (sim->node_count < 3 || sim->config.max_in_flight < 1000 ||
 	    !dice_chance(&dice, BROKEN_PERCENT)) {
 		return;

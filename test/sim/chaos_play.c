@@ -52,6 +52,7 @@ void chaos_play(uint64_t seed)
 	chaos_users_start();
 	chaos_rival_stage();
 	chaos_jobs_start();
+	chaos_permits_start();
 	chaos_trouble_start();
 	if (chaos->moves) {
 		chaos_lists_start();

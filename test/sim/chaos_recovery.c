@@ -15,7 +15,7 @@ static uint64_t node_clock_us(unsigned place)
 	return sim_clock_read(&sim->servers[server_at(place)].clock);
 }
 
-/* How far the nodes' clocks are apart. One whose clock is behind refuses for as long as that a
+/* Law of fencing windows: a node whose clock is behind refuses for as long as that a
  * fencing token which is just not too far ahead for another. */
 uint64_t chaos_spread_ms(void)
 {
@@ -64,6 +64,13 @@ bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working)
 	return true;
 }
 
+uint64_t chaos_aftermath_us(void)
+{
+	/* A connection can delay its commands twice: when it breaks, and when it is closed. */
+	return 2 * sim->stray_max_us +
+	       (chaos->patient ? 0 : 3000 * (uint64_t)sim->config.max_ttl_ms);
+}
+
 /* ---- Waiting clients are served -------------------------------------------------------------- */
 
 /* Of another process, which is there. */
@@ -75,7 +82,7 @@ static bool is_waiting(const struct sim_lock *lock)
 
 static unsigned waiting(void)
 {
-	unsigned i, n = 0;
+	unsigned i, n = chaos_permits_waiting();
 
 	for (i = 0; i < chaos->slot_count; i++) {
 		n += is_waiting(chaos->slots[i].lock);
@@ -98,7 +105,8 @@ void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 	}
 }
 
-/* Debts that may be stray stay for a TTL, and count as commands that are under way. */
+/* Law of resources: debts that may be stray stay for a TTL, and count as commands that are under
+ * way. */
 static bool is_narrow(void)
 {
 	return sim->config.max_in_flight < 1000;
@@ -109,7 +117,8 @@ static bool is_narrow(void)
  * and that of what is stray, and the restart guard; the spread of clocks; and two seconds each. */
 static uint64_t bound_us(void)
 {
-	uint64_t left_us = chaos->patient && !is_narrow() ? 0 : 4000 * (uint64_t)chaos->ttl_ms;
+	uint64_t left_us = chaos_aftermath_us() +
+			   (chaos->patient && is_narrow() ? 4000 * (uint64_t)chaos->ttl_ms : 0);
 
 	return 8000000 + left_us + 2000 * chaos_spread_ms() + 2000000 * waiting();
 }
@@ -119,9 +128,6 @@ void chaos_serve(const char *though)
 	uint64_t until_us = sim->now_us + bound_us();
 	unsigned i;
 
-	if (chaos->patient && is_narrow()) {
-		sim->extra_events += 4000000; /* Locks may poll in short pauses for a minute. */
-	}
 	chaos->serving = true;
 	for (i = 0; i < chaos->slot_count; i++) {
 		if (!is_waiting(chaos->slots[i].lock)) {
@@ -328,14 +334,20 @@ void chaos_recover(void)
 	chaos->over = true;
 	chaos_close_drained();
 	chaos_heal();
+	chaos_permits_end();
+	for (unsigned i = 0; i < chaos->slot_count; i++) {
+		while (!chaos_has_token(&chaos->slots[i])) {
+			sim_run(chaos->pace_us / 10);
+		}
+	}
 	if (chaos->groups) {
 		recover_with_groups();
 		return;
 	}
 	chaos_foreigner_end();
 	chaos_minority();
-	/* A node that has hung for about a TTL may have run a command of a dead connection after
-	 * its client stopped releasing the key. */
+	/* Law of leftovers: a node that has hung for about a TTL may have run a command of a dead
+	 * connection after its client stopped releasing the key. */
 	if (chaos->patient && sim->now_us - chaos->end_us > 500 * (uint64_t)chaos->ttl_ms) {
 		sim_run(1100 * (uint64_t)chaos->ttl_ms);
 	}
@@ -343,10 +355,10 @@ void chaos_recover(void)
 	chaos_let_go();
 	/* Longer than it takes to give up a connection, and for a sweep to come round. Where the
 	 * TTL is long, keys are gone by now only if they were released. */
-	sim_run(8000000);
+	sim_run(chaos_aftermath_us() > 8000000 ? chaos_aftermath_us() : 8000000);
 	check_keys();
 	/* Longer than any guard, and than what may be stray can live. */
-	sim_run(3000 * (uint64_t)chaos->ttl_ms);
+	sim_run(3000 * (uint64_t)sim->config.max_ttl_ms);
 	check_quiet();
 	check_alive();
 	chaos_deleted();

@@ -18,9 +18,9 @@ static struct rivalry {
 	struct sim_dice dice;
 } rivalry;
 
-static bool can_act(const struct chaos_slot *slot)
+static bool can_act(struct chaos_slot *slot)
 {
-	return !chaos->over && !slot->lock->client->paused;
+	return !chaos->over && !slot->lock->client->paused && chaos_has_token(slot);
 }
 
 static void on_return(void *data)
@@ -131,10 +131,11 @@ void chaos_rival_draw(void)
 {
 	struct sim_dice dice = dice_for(sim->seed, CHAOS_RIVAL);
 
-	chaos->stages_rival = !chaos->groups && !chaos->durable && !chaos->may_change &&
-			      !chaos->foreign && sim->node_count >= 3 &&
-			      dice_chance(&dice, STAGED_PERCENT);
+	chaos->stages_rival = !chaos->groups && !chaos->defaults && !chaos->switches &&
+			      !chaos->durable && !chaos->may_change && !chaos->foreign &&
+			      sim->node_count >= 3 && dice_chance(&dice, STAGED_PERCENT);
 	if (chaos->stages_rival) {
+		sim->config.max_ttl_ms = chaos->ttl_ms;
 		sim->config.node_timeout_ms = sim->config.connect_timeout_ms = chaos->ttl_ms;
 		chaos->quiet_until_us = sim->now_us + dice_between(&dice, 0, 3 * chaos->pace_us);
 	}

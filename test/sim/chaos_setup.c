@@ -4,6 +4,8 @@
 
 #include "chaos.h"
 
+#define DEFAULT_TTL_MS 10000
+
 /* Is the schedule to be this odd? Asked once for each. */
 static bool is_odd(enum chaos_oddity oddity)
 {
@@ -20,6 +22,7 @@ int64_t chaos_rate_ppm(struct sim_dice *dice)
 	uint64_t half =
 		drift_ppm * 1000000 / (2000000 + drift_ppm) / (chaos->may_set_clocks ? 2 : 1);
 
+	half *= sim_assumes(SIM_STEADY_CLOCKS) ? 1 : 4;
 	switch (dice_between(dice, 0, 2)) {
 	case 0:
 		return (int64_t)half;
@@ -40,15 +43,12 @@ static void slow_down(struct rlk_config *config)
 	config->reconnect_max_ms = 500 + 10 * config->reconnect_max_ms;
 }
 
-static void draw_times(void)
+static void draw_options(uint32_t pace_ms)
 {
 	struct sim_dice *dice = &chaos->dice;
-	uint32_t pace_ms = PICK(dice, 50, 100, 200, 400) * (chaos->groups ? 20 : 1);
 
-	chaos->pace_us = 1000 * (uint64_t)pace_ms;
-	chaos->ttl_ms = chaos->patient ? 60000 : pace_ms;
 	sim->config = (struct rlk_config){
-		.max_ttl_ms = chaos->ttl_ms,
+		.max_ttl_ms = chaos->ttl_ms * (chaos->patient ? 1 : PICK(dice, 1, 1, 1, 2, 6)),
 		.drift_ppm = PICK(dice, 10000, 10000, 50000, 100000),
 		.node_timeout_ms = PICK(dice, 5, pace_ms / 20 + 1, pace_ms / 4, pace_ms),
 		.connect_timeout_ms = PICK(dice, 10, 50, 200),
@@ -68,12 +68,27 @@ static void draw_times(void)
 	if (chaos->groups) {
 		slow_down(&sim->config);
 	}
+}
+
+static void draw_times(void)
+{
+	struct sim_dice *dice = &chaos->dice;
+	uint32_t pace_ms = chaos->defaults
+				   ? DEFAULT_TTL_MS
+				   : PICK(dice, 50, 100, 200, 400) * (chaos->groups ? 20 : 1);
+
+	chaos->pace_us = 1000 * (uint64_t)pace_ms;
+	chaos->ttl_ms = chaos->patient ? 60000 : pace_ms;
+	if (!chaos->defaults) { /* A new world has those. */
+		draw_options(pace_ms);
+	}
 	sim->latency_us = PICK(dice, 50, 200, 1000);
 	sim->jitter_us = PICK(dice, 0, 200, 3000) * is_odd(CHAOS_JITTER);
 	sim->lazy_us = PICK(dice, 0, 0, 100, 1000) * is_odd(CHAOS_LAZY);
 	sim->stray_percent = PICK(dice, 0, 50, 90, 100);
 	sim->stray_min_us = 0;
-	sim->stray_max_us = PICK(dice, 1000, pace_ms * 200, pace_ms * 1000);
+	sim->stray_max_us =
+		PICK(dice, 1000, pace_ms * 200, pace_ms * 1000, pace_ms * 3000, pace_ms * 8000);
 	sim->stray_pounces = PICK(dice, 0, 0, 30, 80);
 }
 
@@ -97,14 +112,12 @@ static void draw_nodes(void)
 		server->no_line = dice_chance(dice, mute);
 	}
 	/* One clock is more than a minute ahead: fencing tokens have a narrower window then. If
-	 * that node restarts, locks poll for as long, which takes too many events in short pauses.
+	 * that node restarts, locks poll for as long, which in short pauses only repeats the same
+	 * events (Law of polling).
 	 */
-	if (clocks && !chaos->groups && chaos->fenced && sim->config.retry_max_ms >= 100 &&
-	    dice_chance(dice, 20)) {
-		sim->servers[0].clock.base_us += dice_between(dice, 60000000, 80000000);
-		/* Each attempt also leaves a release to repeat on a node that answers with errors.
-		 */
-		sim->extra_events = 19000000;
+	if (clocks && chaos->fenced && sim->config.retry_max_ms >= 100 && dice_chance(dice, 20)) {
+		sim->servers[sim->node_count - 1].clock.base_us +=
+			dice_between(dice, 60000000, 80000000);
 	}
 }
 
@@ -152,7 +165,7 @@ static void draw_token(struct chaos_slot *slot, struct sim_dice *dice)
 						   (unsigned)dice_roll(dice));
 }
 
-/* Neither fencing tokens nor readers where there are several resources. */
+/* Law of the API: neither fencing tokens nor readers where there are several resources. */
 static void draw_config(struct chaos_slot *slot, bool fences, bool own_tokens)
 {
 	struct sim_dice *dice = &chaos->dice;
@@ -160,7 +173,8 @@ static void draw_config(struct chaos_slot *slot, bool fences, bool own_tokens)
 	bool one = slot->resource_count == 1;
 
 	slot->config = (struct rlk_lock_config){
-		.ttl_ms = dice_chance(dice, 30) ? ttl_ms - ttl_ms / 4 : ttl_ms,
+		.ttl_ms = PICK(dice, ttl_ms, ttl_ms, ttl_ms, ttl_ms, ttl_ms - ttl_ms / 4,
+			       ttl_ms - ttl_ms / 4, sim->config.max_ttl_ms),
 		.auto_renew = dice_chance(dice, 50),
 		.fence = fences && one && dice_chance(dice, 80),
 		.max_hold_ms = dice_chance(dice, 20) ? dice_between(dice, 20, 4 * ttl_ms) : 0,
@@ -187,6 +201,7 @@ void chaos_replace_lock(struct chaos_slot *slot)
 
 void chaos_replace_client(unsigned client, bool same_tokens, struct sim_dice *dice)
 {
+	const struct sim_client *former = chaos->clients[client];
 	unsigned i;
 
 	draw_client(client, dice);
@@ -194,8 +209,12 @@ void chaos_replace_client(unsigned client, bool same_tokens, struct sim_dice *di
 		if (chaos->slots[i].client != client) {
 			continue;
 		}
-		if (chaos->slots[i].config.token_len > 0 && !same_tokens) {
+		if (chaos->slots[i].config.token_len > 0 &&
+		    !(same_tokens && chaos_has_token(&chaos->slots[i]))) {
 			draw_token(&chaos->slots[i], dice); /* It is another party. */
+			chaos->slots[i].former = NULL;
+		} else if (chaos->slots[i].config.token_len > 0) {
+			chaos->slots[i].former = former;
 		}
 		chaos_replace_lock(&chaos->slots[i]);
 	}
@@ -239,13 +258,10 @@ static void draw_slots(void)
 {
 	struct sim_dice *dice = &chaos->dice;
 	unsigned most = chaos->several ? 3 : dice_chance(dice, 80) ? 1 : 2, i, j, locks;
-	/* Not where a server may be replaced by an old copy: see redlock_lock_new(). */
-	bool own_tokens = !chaos->patient && dice_chance(dice, 30) && !chaos->may_change;
+	/* Law of the API: see redlock_lock_new(). Law of leftovers: such keys are left on purpose.
+	 */
+	bool own_tokens = !chaos->may_change && !chaos->patient && dice_chance(dice, 35);
 
-	if (own_tokens) {
-		/* So do releases that are owed to an address, when it leads to another node. */
-		chaos->trouble &= ~(1U << CHAOS_TWIN);
-	}
 	for (i = 0; i < chaos->client_count; i++) {
 		locks = dice_chance(dice, 60) ? 1
 					      : (unsigned)dice_between(dice, 1, CHAOS_LOCKS_MAX);
@@ -276,53 +292,56 @@ static uint64_t length_us(void)
  * the nodes is kept by all of them, all the time. */
 static void forbid(void)
 {
-	struct sim_dice *dice = &chaos->dice;
+	const unsigned losses = 1U << CHAOS_TAKE_OVER | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE |
+				(chaos->durable ? 0 : 1U << CHAOS_CRASH);
 
-	/* What a node has granted is remembered for its address: an address that leads elsewhere,
-	 * to a node that forgot, is more than is promised. */
-	if (!chaos->durable || chaos->patient) {
-		chaos->trouble &= ~(1U << CHAOS_TWIN);
-	}
-	if (!chaos->may_change) {
+	/* Without that option, a restart has to break the connections. */
+	if (!chaos->may_change && sim_assumes(SIM_VISIBLE_LOSS)) {
 		chaos->trouble &= ~(1U << CHAOS_TAKE_OVER);
 	}
-	if (chaos->durable) {
+	/* Clients with this option look for no loss. */
+	if (chaos->durable && sim_assumes(SIM_VISIBLE_LOSS)) {
 		chaos->trouble &= ~(1U << CHAOS_SYNC | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE);
 	}
-	/* A killed client releases nothing: with a TTL of a minute, the others would wait that
-	 * long. */
+	/* Law of leftovers. These schedules show that all other keys are released. */
 	if (chaos->patient) {
-		chaos->trouble &= ~(1U << CHAOS_KILL);
+		chaos->trouble &= ~(1U << CHAOS_KILL | 1U << CHAOS_TWIN);
+	}
+	/* Law of the API: a group is admitted in its own way, which chaos_groups.c does. */
+	if (chaos->groups) {
+		chaos->trouble &= ~(1U << CHAOS_ADMIT);
 	}
 	chaos->may_set_clocks = (chaos->trouble >> CHAOS_NODE_CLOCK & 1) != 0;
-	chaos->foreign = !chaos->patient && dice_chance(dice, 30) &&
-			 (chaos->durable || (chaos->trouble >> CHAOS_CRASH & 1) == 0) &&
-			 (chaos->trouble &
-			  (1U << CHAOS_TAKE_OVER | 1U << CHAOS_REPLACE | 1U << CHAOS_WIPE)) == 0;
-}
-
-/* An address may lead to another node of its list, but not to one that the client cannot know yet.
- * And another library knows one list only. */
-static void forbid_where_nodes_are_changed(void)
-{
-	chaos->trouble &= ~(1U << CHAOS_TWIN);
-	chaos->foreign = false;
-	if (chaos->fenced) {
-		chaos->trouble &= ~(1U << CHAOS_NODE_CLOCK);
-		chaos->may_set_clocks = false;
+	/* Another library has one list, and knows neither restart guards nor groups. */
+	chaos->foreign = !chaos->patient && dice_chance(&chaos->dice, 30) &&
+			 (((chaos->trouble & losses) == 0 && !chaos->moves && !chaos->groups) ||
+			  !sim_assumes(SIM_CLIENTS_AGREE));
+	/* A client that starts after a switch cannot see it. */
+	chaos->switches = (chaos->trouble >> CHAOS_REPLACE & 1) != 0 && !chaos->moves &&
+			  dice_chance(&chaos->dice, 40);
+	if (chaos->switches && sim_assumes(SIM_STABLE_ADDRESSES)) {
+		chaos->trouble &= ~(1U << CHAOS_KILL);
+		chaos->closes = false;
 	}
 }
 
-/* Groups have their own ways to replace and admit a server. Other libraries are unsafe on them, and
- * a plain URL cannot call a server durable that has been a replica. */
-static void forbid_with_groups(void)
+/* A detour must leave each list with its servers. */
+static void draw_crossed(void)
 {
-	chaos->trouble &= ~(1U << CHAOS_TWIN | 1U << CHAOS_REPLACE | 1U << CHAOS_ADMIT);
-	chaos->foreign = false;
-	chaos->durable &= sim->places[0].url != NULL;
+	unsigned first = (unsigned)dice_between(&chaos->dice, 0, sim->node_count - 1);
+	uint32_t peers = chaos->moves && sim_assumes(SIM_STABLE_ADDRESSES)
+				 ? chaos_lists_peers(first)
+				 : UINT32_MAX;
+
+	for (unsigned i = 0; (chaos->trouble >> CHAOS_TWIN & 1) != 0 && i < sim->node_count; i++) {
+		if (sim->places[i].group == NULL &&
+		    (chaos->durable || dice_chance(&chaos->dice, 70))) {
+			chaos->crossed |= peers & UINT32_C(1) << i;
+		}
+	}
 }
 
-/* Users without a right to scripts have plain locks only. */
+/* Law of the API: users without a right to scripts have plain locks only. */
 static void forbid_scripts(void)
 {
 	unsigned i;
@@ -337,13 +356,16 @@ void chaos_cast(void)
 	struct sim_dice *dice = &chaos->dice;
 	unsigned i;
 
-	/* With a TTL of a minute, nodes must not need to be waited for after a crash, and no client
-	 * may leave without releasing. */
-	chaos->patient = !chaos->groups && dice_chance(dice, 25);
-	chaos->durable = chaos->patient || dice_chance(dice, 25);
+	chaos->defaults = dice_chance(dice, 10);
+	/* Law of leftovers: with a TTL of a minute, no node loses data and no client leaves. */
+	chaos->patient = !chaos->defaults && !chaos->groups && dice_chance(dice, 22);
+	chaos->durable = chaos->patient || (!chaos->defaults && dice_chance(dice, 22));
+	/* A plain URL cannot call a server durable that has been a replica. */
+	chaos->durable &=
+		!chaos->groups || sim->places[0].url != NULL || !sim_assumes(SIM_VISIBLE_LOSS);
 	chaos->closes = !chaos->patient && dice_chance(dice, 30);
 	chaos->fenced = dice_chance(dice, 40);
-	chaos->may_change = !chaos->groups && !chaos->durable && dice_chance(dice, 20);
+	chaos->may_change = !chaos->defaults && !chaos->durable && dice_chance(dice, 20);
 	chaos->shared = !chaos->may_change && dice_chance(dice, 40);
 	/* Few kinds of trouble at a time go deeper than all of them at once. */
 	chaos->trouble = (unsigned)(dice_roll(dice) & dice_roll(dice));
@@ -351,12 +373,7 @@ void chaos_cast(void)
 		chaos->trouble = (unsigned)dice_roll(dice);
 	}
 	forbid();
-	if (chaos->groups) {
-		forbid_with_groups();
-	}
-	if (chaos->moves) {
-		forbid_where_nodes_are_changed();
-	}
+	draw_crossed();
 	chaos->client_rates = is_odd(CHAOS_CLIENT_RATES);
 	chaos->client_clocks = is_odd(CHAOS_CLIENT_CLOCKS);
 	chaos->uneven = is_odd(CHAOS_UNEVEN);
@@ -368,7 +385,7 @@ void chaos_cast(void)
 	for (i = 0; i < chaos->client_count; i++) {
 		draw_client(i, dice);
 	}
-	/* Not where servers may change: see redlock_lock_new_all(). */
+	/* Law of the API: see redlock_lock_new_all(). */
 	chaos->several = !chaos->may_change && dice_chance(dice, 25);
 	draw_slots();
 	chaos->end_us = sim->now_us + length_us();

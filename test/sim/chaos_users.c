@@ -40,6 +40,19 @@ static uint64_t wait_ms(struct sim_dice *dice)
 	}
 }
 
+/* The manual has a successor wait for one TTL. This one waits only until the last release of the
+ * former client has arrived or is lost, which is never later. */
+bool chaos_has_token(struct chaos_slot *slot)
+{
+	const struct sim_client *former = slot->former;
+
+	if (former != NULL && (former->killed || former->stopped) &&
+	    sim_conns_releasing(slot->token, slot->config.token_len) == 0) {
+		slot->former = NULL;
+	}
+	return slot->former == NULL || !sim_assumes(SIM_CLIENTS_AGREE);
+}
+
 void chaos_close_client(unsigned client, struct sim_dice *dice)
 {
 	unsigned i;
@@ -51,7 +64,7 @@ void chaos_close_client(unsigned client, struct sim_dice *dice)
 		}
 	}
 	sim_client_close(chaos->clients[client]);
-	chaos_replace_client(client, false, dice);
+	chaos_replace_client(client, dice_chance(dice, 50), dice);
 }
 
 void chaos_close_drained(void)
@@ -121,6 +134,9 @@ static void act(struct chaos_slot *slot, struct sim_dice *dice)
 {
 	unsigned roll = roll_by_habit(slot->habit, dice);
 
+	if (!chaos_has_token(slot)) {
+		return;
+	}
 	chaos->acts++;
 	if (dice_chance(dice, 15)) {
 		chaos_trouble_soon(chaos->clients[slot->client], dice);

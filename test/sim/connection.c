@@ -193,19 +193,30 @@ static void go_on(struct sim_conn *conn, struct sim_queue *queue)
 	}
 }
 
+const struct sim_conn *sim_conn_by_group(const struct sim_conn *conn)
+{
+	for (unsigned i = 0; conn->epoch == 0 && sim->group_count > 0 && i < SIM_NODES_MAX; i++) {
+		const struct sim_conn *other = conn->client->links[i].conn;
+
+		if (other != NULL && other->server == conn->server && other->epoch != 0) {
+			return other;
+		}
+	}
+	return conn;
+}
+
 static bool is_too_late(const struct sim_conn *conn, const struct sim_message *message)
 {
 	return conn->detached && is_bounded(message) &&
 	       sim->now_us > conn->closed_us + 1000 * (uint64_t)message->command.ttl_ms;
 }
 
-uint32_t sim_conns_releasing(const char *token, size_t len, const struct sim_client *except)
+uint32_t sim_conns_releasing(const char *token, size_t len)
 {
 	uint32_t servers = 0;
 
 	for (const struct sim_conn *conn = sim->conns; conn != NULL; conn = conn->next) {
-		const struct sim_message *at =
-			conn->dead || conn->client == except ? NULL : conn->to_server.first;
+		const struct sim_message *at = conn->dead ? NULL : conn->to_server.first;
 
 		for (; at != NULL; at = at->next) {
 			if (at->kind == SIM_ASK && at->command.op == RLK_OP_RELEASE &&
@@ -340,6 +351,7 @@ void sim_command_fill(struct sim_command *to, const struct rlk_command *command,
 	to->checked = command->checked;
 	to->shared = command->shared;
 	to->supplied = command->supplied;
+	to->floor_from_us = 0;
 	to->ticket = command->ticket;
 	to->caller = caller;
 	if (command->token_len > 0) {

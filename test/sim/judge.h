@@ -29,6 +29,8 @@ void sim_nodes_believed(const struct sim_lock *lock);
 /* judge_outage.c */
 /* An answer has arrived: was it in time, and no error? */
 void sim_outage_answered(const struct sim_conn *conn, const struct sim_message *message);
+/* The release of a supplied token is sent. */
+void sim_outage_releasing(const struct sim_conn *conn);
 /* An operation ends with REDLOCK_ENOQUORUM: were there too few nodes? */
 void sim_outage_told(const struct sim_lock *lock, enum rlk_event news);
 

@@ -1,9 +1,9 @@
-/* judge_groups.c - a client trusts a master for exactly as long as the witnesses vouch for it.
+/* judge_groups.c - a client trusts a master only for as long as the witnesses vouch for it.
  *
  *   1. Trust needs a majority of distinct witnesses that have named the master with one epoch. It
  *      ends 3 s, less drift, after the first of them was asked.
  *   2. It ends at once if the master itself has reported a later epoch.
- *   3. While the witnesses agree, it lasts for all of that time.
+ *   3. It lasts while all witnesses have named the master within that time.
  *
  * The other judges may read a node's trust from the core, because it is checked here. */
 #include "judge.h"
@@ -76,12 +76,13 @@ void sim_groups_testified(struct sim_client *client, struct sim_group_link *link
 	}
 }
 
-static bool all_agree(const struct sim_group_link *link, unsigned slot, uint64_t epoch)
+static bool all_vouch(const struct sim_conn *conn, const struct sim_group_link *link, unsigned slot)
 {
-	const struct sim_group *group = link->url->group;
+	uint64_t since_us = sim_client_now(conn->client) - sim_validity_us(conn->client, TRUST_MS);
 
-	for (unsigned i = 0; i < group->machines; i++) {
-		if (link->said[i].views[slot].epoch != epoch) {
+	for (unsigned i = 0; i < link->url->group->machines; i++) {
+		if (link->said[i].views[slot].epoch != conn->epoch ||
+		    link->said[i].asked_us <= since_us) {
 			return false;
 		}
 	}
@@ -97,9 +98,7 @@ static void check_trust(const struct sim_conn *conn, const struct sim_group_link
 	uint64_t now_us = sim_client_now(client);
 
 	if (believed_us <= now_us) {
-		sim_fail_if(all_agree(link, server->slot, conn->epoch) &&
-				    now_us < confirmed_until_us(client, link, server->slot,
-								conn->epoch),
+		sim_fail_if(all_vouch(conn, link, server->slot),
 			    "client %u distrusts node %u, which its witnesses have confirmed",
 			    client->index, server->index);
 		return;

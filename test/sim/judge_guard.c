@@ -74,7 +74,8 @@ static void add_loss(struct sim_conn *conn)
 	const struct sim_server *server = &sim->servers[conn->server];
 	struct sim_standing *standing = &conn->standing;
 	bool was_replaced = server->replaced_us == server->lost_us;
-	bool sees_switch = was_replaced && met->login_us < server->lost_us &&
+	bool sees_switch = was_replaced && met->server == conn->server &&
+			   met->login_us < server->lost_us &&
 			   met->login_us > server->statistics.since_us + UPTIME_GRAIN_US &&
 			   server->run_id[0] != '\0';
 
@@ -84,7 +85,7 @@ static void add_loss(struct sim_conn *conn)
 	}
 	standing->ordinary_us = later(standing->ordinary_us, server->lost_us + max_ttl_us(conn));
 	if (sees_switch) {
-		standing->early_us = standing->ordinary_us = sim->now_us + max_ttl_us(conn);
+		standing->early_us = later(standing->early_us, server->lost_us + max_ttl_us(conn));
 	}
 }
 
@@ -161,7 +162,8 @@ static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolmen
 		sim_client_now(client) + (left_us == 0 ? 0 : with_drift_us(conn, left_us));
 	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
 
-	/* Law of silence: a client cannot tell when, since its last login, the server took over. */
+	/* Law of silence: a client cannot tell when a server took over, nor which one it replaced
+	 * during a detour. */
 	if (changed_us != 0 && conn->epoch == 0) {
 		until_us =
 			later(until_us,
@@ -197,7 +199,8 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 		return;
 	}
 	if (met->login_us != 0 && (met->born_us != enrolment->born_us ||
-				   sim->servers[conn->server].lost_us >= met->login_us)) {
+				   sim->servers[conn->server].lost_us >= met->login_us ||
+				   client->astray_us >= met->login_us)) {
 		met->changed_us = sim->now_us;
 	}
 	met->login_us = conn->standing.login_us;
@@ -207,5 +210,7 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 		client->astray_us = sim->now_us;
 	}
 	check_long_enough(conn);
-	check_short_enough(conn, enrolment);
+	if (sim_conn_by_group(conn) == conn) { /* Else it may have the guard of that connection. */
+		check_short_enough(conn, enrolment);
+	}
 }

@@ -244,6 +244,9 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 		check_release(client, attempt);
 		sim_votes_release(client->links[node].conn, command);
 	}
+	if (command->op == RLK_OP_RELEASE && command->supplied) {
+		sim_outage_releasing(client->links[node].conn);
+	}
 	if (command->op == RLK_OP_EXTEND) {
 		sim_nodes_extended(client, node, attempt);
 	}

@@ -178,19 +178,6 @@ static void supersede(const struct sim_client *client, struct grant *grant)
 	}
 }
 
-/* A plain node may vote in place of its group, by the rules of the group's own connection. */
-static const struct sim_conn *by_group(const struct sim_conn *conn)
-{
-	for (unsigned i = 0; conn->epoch == 0 && sim->group_count > 0 && i < SIM_NODES_MAX; i++) {
-		const struct sim_conn *other = conn->client->links[i].conn;
-
-		if (other != NULL && other->server == conn->server && other->epoch != 0) {
-			return other;
-		}
-	}
-	return conn;
-}
-
 void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *message)
 {
 	struct sim_client *client = conn->client;
@@ -216,8 +203,8 @@ void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *m
 	grant->granted_us = message->run_us;
 	grant->fence = message->new_fence;
 	grant->own = conn->standing;
-	grant->term = by_group(conn)->standing;
-	grant->epoch = by_group(conn)->epoch;
+	grant->term = sim_conn_by_group(conn)->standing;
+	grant->epoch = sim_conn_by_group(conn)->epoch;
 	ledger->until_us = grant->until_us > ledger->until_us ? grant->until_us : ledger->until_us;
 }
 
@@ -277,8 +264,7 @@ static enum step first_failure(const struct sim_lock *lock, const struct grant *
 		return FENCED;
 	}
 	if (lock->core->config.token_len > 0 &&
-	    (sim_conns_releasing(attempt->token, attempt->token_len, NULL) >> server->index & 1) !=
-		    0) {
+	    (sim_conns_releasing(attempt->token, attempt->token_len) >> server->index & 1) != 0) {
 		return UNRELEASED;
 	}
 	if (for_group &&

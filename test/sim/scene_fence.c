@@ -482,6 +482,7 @@ TEST(a_repaired_node_votes_for_the_next_waiter_too)
 	ck_assert_int_eq(sim_released(first), REDLOCK_OK);
 	ck_assert_int_eq(sim_heard(next, RLK_ACQUIRED), REDLOCK_OK);
 	sim_run(5 * MS);
+	sim->forgot = true;
 	scene_taken(2, 3, 60000);
 	ck_assert_int_eq(sim_extended(next), REDLOCK_OK);
 }

@@ -96,6 +96,7 @@ TEST(a_renewal_gives_a_lost_key_back_and_shortens_none)
 	struct sim_lock *lock = alice_has_cash_and_savings();
 
 	sim_run(3 * S);
+	sim->forgot = true;
 	sim_plant(0, SAVINGS, "", 0);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 	sim_run(5 * MS);
@@ -109,6 +110,7 @@ TEST(a_node_where_another_has_one_of_them_does_not_vote_and_the_others_are_relea
 {
 	struct sim_lock *lock = alice_has_cash_and_savings();
 
+	sim->forgot = true;
 	sim_plant(0, SAVINGS, OTHER, 20000);
 	ck_assert_int_eq(sim_extended(lock), REDLOCK_OK);
 	sim_run(5 * MS);

@@ -77,7 +77,7 @@ void sim_server_init(unsigned index)
 	memcpy(server->data.incarnation, server->run_id, sizeof server->run_id);
 	sim_statistics_begin(server, AGE_US);
 	server->statistics.log_ins = 1;
-	server->data.born_us = server->started_us;
+	server->data.born_us = server->started_us + index; /* No two are equal. */
 }
 
 /* ---- Keys ------------------------------------------------------------------------------------ */

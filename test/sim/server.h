@@ -160,7 +160,7 @@ struct sim_server {
 	struct sim_statistics statistics;
 	uint64_t intact_us;   /* By its clock: its start, or the last loss that left a trace. */
 	uint64_t replaced_us; /* When it last lost data without a trace; 0: never. */
-	unsigned wipes;
+	unsigned wipes, switches;
 	uint64_t lost_us;			   /* When it last lost data; 0: never. */
 	unsigned lost_run;			   /* Which of its runs ended so. */
 	uint64_t vouched_us;			   /* It had lost nothing until then. */
@@ -297,6 +297,9 @@ void sim_replace(unsigned node, enum sim_memory memory, uint64_t age_us);
 void sim_replace_by_replica(unsigned node, enum sim_memory memory, uint64_t age_us);
 /* It restarts, and its clock is set right at once. */
 void sim_restart_with_clock_behind(unsigned node, enum sim_memory memory, uint64_t by_us);
+/* A server that has been in use for long takes its address. With @back, that is the one from before
+ * the last switch, if there was one. */
+void sim_switch(unsigned node, bool back);
 enum sim_wipe {
 	SIM_FLUSH,
 	SIM_FLUSH_AND_RESET, /* Of its statistics. */

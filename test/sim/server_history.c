@@ -99,6 +99,27 @@ void sim_replace_by_replica(unsigned node, enum sim_memory memory, uint64_t age_
 	server->intact_us = sim_clock_read(&server->clock);
 }
 
+void sim_switch(unsigned node, bool back)
+{
+	static struct sim_server standbys[SIM_NODES_MAX];
+	struct sim_server *server = &sim->servers[node], standby = standbys[node];
+	struct sim_seen seen = {.number = 0};
+	struct sim_facts facts;
+
+	standbys[node] = *server;
+	sim_replace(node, SIM_FORGETS_ALL, 3600 * SECOND_US);
+	if (server->switches++ > 0 && back) {
+		sim_note("node %u is the server from before the last switch", node);
+		server->data = standby.data;
+		server->process = standby.process;
+		server->promotion = standby.promotion;
+		memcpy(server->run_id, standby.run_id, sizeof server->run_id);
+		return;
+	}
+	facts = sim_server_facts(server);
+	sim_data_enrol(&server->data, &facts, &seen, server->started_us + 1 + node);
+}
+
 void sim_restart_with_clock_behind(unsigned node, enum sim_memory memory, uint64_t by_us)
 {
 	sim_stop(node, memory, false);

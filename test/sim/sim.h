@@ -109,8 +109,10 @@ void sim_conn_server_gone(struct sim_conn *conn, bool quietly);
 void sim_conn_wake(struct sim_conn *conn);
 /* Until when a partition of its group holds it up. */
 uint64_t sim_conn_cut_off_us(const struct sim_conn *conn);
-/* The set of servers that a release under this token may still reach, unless @except sent it. */
-uint32_t sim_conns_releasing(const char *token, size_t len, const struct sim_client *except);
+/* The set of servers that a release under this token may still reach. */
+uint32_t sim_conns_releasing(const char *token, size_t len);
+/* The client's connection to the same server by a group's URL, if it has one; else @conn. */
+const struct sim_conn *sim_conn_by_group(const struct sim_conn *conn);
 void sim_conns_free(void);
 
 /* ---- Clients --------------------------------------------------------------------------------- */
@@ -125,7 +127,6 @@ struct sim_link {
 	uint64_t reused_us;   /* When a new node got the place of one that had left; or 0. */
 	struct sim_seen seen; /* At the last log-in. */
 	struct sim_acquaintance met;
-	uint64_t doubt_until_us; /* Until then, a release of a supplied token may be pending. */
 };
 
 enum sim_answer { SIM_UNANSWERED, SIM_FREE, SIM_HELD, SIM_UNKNOWN };
@@ -166,6 +167,9 @@ struct sim_client {
 	/* witness.c */
 	struct sim_group_link *groups[SIM_URLS_MAX];
 	uint64_t cut_off_us[SIM_GROUPS_MAX][SIM_MACHINES_MAX];
+
+	/* judge_outage.c: when the release of a supplied token was last sent or answered. */
+	uint64_t released_us[SIM_SERVERS_MAX];
 
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
@@ -363,10 +367,11 @@ struct sim_event {
 
 struct sim {
 	uint64_t now_us, serial, seed, event_count;
-	uint64_t extra_events;	  /* Allowed beyond a million. */
+	uint64_t million_us;	  /* When the last million events began. */
 	struct sim_event *events; /* A heap. */
 	size_t count, room;
 	unsigned node_count, client_count;
+	uint32_t shortest_ttl_ms; /* Of all locks so far. */
 	struct rlk_config config; /* For new clients. */
 	struct rlk_lists lists;	  /* The same; empty: all nodes are in one. */
 	struct sim_client *clients;

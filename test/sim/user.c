@@ -137,6 +137,9 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 	rlk_lock_init(&body->core, &client->cluster, name, config != NULL ? config : &fallback,
 		      &the_user);
 	rlk_lock_enter(&body->core);
+	if (body->core.config.ttl_ms < sim->shortest_ttl_ms) {
+		sim->shortest_ttl_ms = body->core.config.ttl_ms;
+	}
 	client->lock_count++;
 	lock->next = sim->locks;
 	lock->no = lock->next == NULL ? 0 : lock->next->no + 1;

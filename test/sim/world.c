@@ -7,6 +7,10 @@
 
 #include "job.h"
 
+#define MILLION 1000000
+/* An attempt, its release and a query, each with a request, an answer and a turn of the loop. */
+#define EVENTS_PER_TRY 9
+
 struct sim *sim;
 unsigned sim_lifted;
 void (*sim_failed)(const char *kind, const char *text);
@@ -85,6 +89,26 @@ static struct sim_event take_first(void)
 	return first;
 }
 
+/* Law of polling. A million events must have taken as long as they would if every lock tried again
+ * after each pause, and repeated the release of each try once a second for a TTL where it fails. */
+static void check_pace(void)
+{
+	uint64_t per_pause = 0, pause_us = 500 * (uint64_t)sim->config.retry_max_ms;
+
+	for (const struct sim_lock *lock = sim->locks; lock != NULL; lock = lock->next) {
+		for (unsigned i = 0; lock->core != NULL && i < sim->node_count; i++) {
+			uint64_t repeats = sim->servers[i].error_percent > 0
+						   ? lock->core->config.ttl_ms / 1000
+						   : 0;
+
+			per_pause += EVENTS_PER_TRY + 3 * repeats;
+		}
+	}
+	sim_fail_if((sim->now_us - sim->million_us) / pause_us * per_pause < MILLION,
+		    "too many events: something turns in circles");
+	sim->million_us = sim->now_us;
+}
+
 bool sim_step(void)
 {
 	struct sim_event event;
@@ -94,8 +118,9 @@ bool sim_step(void)
 	}
 	event = take_first();
 	sim->now_us = event.at_us;
-	sim_fail_if(++sim->event_count > 1000000 + sim->extra_events,
-		    "too many events: something turns in circles");
+	if (++sim->event_count % MILLION == 0) {
+		check_pace();
+	}
 	if (sim->now_us >= sim->watch_us) {
 		sim_judge_ends();
 	}
@@ -176,11 +201,12 @@ void sim_new(unsigned nodes, uint64_t seed)
 	}
 	memset(sim, 0, offsetof(struct sim, servers) + SIM_NODES_MAX * sizeof sim->servers[0]);
 	sim->trace = getenv("SIM_TRACE") != NULL;
-	sim->now_us = SIM_START_US;
+	sim->now_us = sim->million_us = SIM_START_US;
 	sim->seed = seed;
 	sim->watch_us = RLK_NEVER;
 	sim->node_count = nodes;
 	sim->latency_us = 1000;
+	sim->shortest_ttl_ms = UINT32_MAX;
 	sim->config = (struct rlk_config){
 		.max_ttl_ms = 60000,
 		.drift_ppm = 10000,
