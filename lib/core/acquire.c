@@ -21,6 +21,7 @@
 #include "early.h"
 #include "lock_parts.h"
 #include "parts.h"
+#include "reuse.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -39,7 +40,7 @@ static unsigned probe_node_of(const struct rlk_lock *lock, uint64_t now_us)
 	unsigned i, probe = 0;
 
 	for (i = lock->cluster->node_count; i-- > 0;) {
-		if ((voters >> i & 1) != 0 && rlk_votes_is_excluded(lock, i)) {
+		if ((voters >> i & 1) != 0 && rlk_reuse_excludes(lock->attempt, i)) {
 			voters &= ~(UINT32_C(1) << i);
 		}
 		probe = (voters >> i & 1) != 0 ? i : probe;

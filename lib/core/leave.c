@@ -49,7 +49,9 @@ static void pass_claim(struct rlk_attempt *attempt, unsigned node)
 			claims[i].state = RLK_CLAIM_ASKED;
 		}
 	}
-	claims[node] = (struct rlk_claim){0};
+	if (!claims[node].owed) {
+		claims[node] = (struct rlk_claim){0};
+	}
 }
 
 /* Forget the node in this lock. The node's keys have expired, since they were not extended after it
@@ -71,7 +73,7 @@ static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
-	unsigned heir, voter = node->term.voter;
+	unsigned heir;
 
 	if (node->leaves_us > now_us) {
 		return false;
@@ -85,11 +87,9 @@ bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
 	}
 	node->leaves_us = RLK_NEVER;
 	node->left = true;
+	rlk_debts_broken(node);
 	rlk_node_stop(node);
-	if (rlk_debts_bequeath(node, now_us)) {
-		rlk_overlap_note_departure(node, voter, now_us);
-	}
-	rlk_debts_forget(node);
+	rlk_debts_leave(node, now_us);
 	rlk_guard_lost(node->cluster, now_us); /* Its heir votes from now on. */
 	node->run_id[0] = node->past_run_id[0] = '\0';
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {

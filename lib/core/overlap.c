@@ -11,7 +11,6 @@
 
 #include "group.h"
 #include "hash.h"
-#include "validity.h"
 
 static uint64_t digest(const char *text, unsigned number)
 {
@@ -28,21 +27,8 @@ static bool share_a_list(const struct rlk_node *a, const struct rlk_node *b)
 	return (lists[0] & both) == both || (lists[1] & both) == both;
 }
 
-/* After a failover, leases still rest on the keys of a former master. */
-static bool has_reached(const struct rlk_node *node, uint64_t process)
-{
-	size_t i;
-
-	for (i = 0; i < sizeof node->overlap.former / sizeof process; i++) {
-		if (node->overlap.former[i] == process) {
-			return true;
-		}
-	}
-	return node->overlap.process == process;
-}
-
 /* Two lists may name one server in different ways. Such *twins* take turns to vote as their
- * connections break, so a release that is pending on one can delete a key of the other. */
+ * connections break, so one may have to release a key that the other has set. */
 static void find_twins(struct rlk_node *node)
 {
 	unsigned i;
@@ -50,7 +36,8 @@ static void find_twins(struct rlk_node *node)
 	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
 		struct rlk_node *other = &node->cluster->nodes[i];
 
-		if (other != node && !other->left && has_reached(other, node->overlap.process) &&
+		if (other != node && !other->left &&
+		    other->overlap.process == node->overlap.process &&
 		    other->term.voter == node->term.voter && !share_a_list(node, other)) {
 			node->overlap.twins |= UINT32_C(1) << i;
 			other->overlap.twins |= UINT32_C(1) << node->index;
@@ -60,62 +47,10 @@ static void find_twins(struct rlk_node *node)
 
 void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment)
 {
-	uint64_t process = digest(enrolment->run_id, 1), *former = node->overlap.former;
-
-	if (process != node->overlap.process) {
-		memmove(former + 1, former, sizeof node->overlap.former - sizeof *former);
-		former[0] = node->overlap.process;
-	}
-	node->overlap.process = process;
+	node->overlap.process = digest(enrolment->run_id, 1);
+	node->overlap.data = enrolment->origin != 0 ? enrolment->origin : enrolment->born_us;
 	node->overlap.address = digest(enrolment->ip, enrolment->port);
 	find_twins(node);
-}
-
-bool rlk_overlap_may_have_twin(const struct rlk_node *node)
-{
-	unsigned i;
-
-	for (i = 0; i < node->cluster->node_count; i++) {
-		const struct rlk_node *other = &node->cluster->nodes[i];
-
-		if (other != node && !other->left && other->counts.ups > 0 &&
-		    (node->overlap.twins >> i & 1) == 0 && other->term.voter == node->term.voter &&
-		    !share_a_list(node, other)) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Another node may connect to that server only later, and so never become a twin. */
-void rlk_overlap_note_departure(const struct rlk_node *node, unsigned voter, uint64_t now_us)
-{
-	const struct rlk_config *config = &node->cluster->config;
-
-	node->cluster->departed[node->index] = (struct rlk_departed){
-		.process = node->overlap.process,
-		.until_us =
-			rlk_later(now_us, rlk_key_life_us(config->max_ttl_ms, config->drift_ppm)),
-		.twins = node->overlap.twins,
-		.voter = voter,
-	};
-}
-
-bool rlk_overlap_meets_departed(const struct rlk_node *node)
-{
-	unsigned i;
-
-	for (i = 0; i < node->cluster->node_count && node->overlap.process != 0; i++) {
-		const struct rlk_departed *departed = &node->cluster->departed[i];
-
-		if (departed->process == node->overlap.process &&
-		    departed->voter == node->term.voter &&
-		    (departed->twins >> node->index & 1) == 0 &&
-		    rlk_now(node->cluster) < departed->until_us) {
-			return true;
-		}
-	}
-	return false;
 }
 
 void rlk_overlap_forget(const struct rlk_node *node)
@@ -124,7 +59,6 @@ void rlk_overlap_forget(const struct rlk_node *node)
 
 	for (i = 0; i < node->cluster->node_count; i++) {
 		node->cluster->nodes[i].overlap.twins &= ~(UINT32_C(1) << node->index);
-		node->cluster->departed[i].twins &= ~(UINT32_C(1) << node->index);
 	}
 }
 

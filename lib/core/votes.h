@@ -19,9 +19,6 @@ uint32_t rlk_votes_ask(struct rlk_lock *lock, uint32_t nodes, enum rlk_op op, ui
 void rlk_lock_wake_at(struct rlk_lock *lock, uint64_t at_us);
 /* Is the time of the round up? Then close it: nodes that have not voted have no vote. */
 bool rlk_votes_close_if_late(struct rlk_lock *lock, uint64_t now_us);
-/* A caller's own token is not new for each attempt: where the release of an earlier attempt under
- * it is still owed, that release could hit this one. Such a node is not asked, and has no vote. */
-bool rlk_votes_is_excluded(const struct rlk_lock *lock, unsigned node);
 
 void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 		    enum redlock_vote vote, const struct rlk_request *request);

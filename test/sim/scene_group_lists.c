@@ -227,7 +227,6 @@ TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_former_master)
 	sim_run(3 * S);
 	ck_assert_int_eq(alice->nodes[1].state, RLK_UP);
 	ck_assert_uint_eq(alice->nodes[1].counts.asked, 0);
-	ck_assert_uint_eq(alice->nodes[1].overlap.twins, GROUP);
 }
 
 TEST(a_release_that_waited_for_a_new_node_spares_a_lease_on_a_restarted_server)

@@ -220,6 +220,74 @@ TEST(a_release_that_is_executed_late_does_not_hit_the_next_lease)
 	ck_assert_int_eq(sim_acquired(lock, 20000), REDLOCK_OK);
 }
 
+/* The release arrives at the last moment that the manual allows, long before max-ttl is over. */
+TEST(a_reused_token_tolerates_a_release_that_is_one_ttl_late)
+{
+	struct sim_lock *lock = alice_holds(3, scene_ours);
+	uint64_t closed_us = sim->now_us;
+
+	sim->stray_percent = 100;
+	sim->stray_min_us = sim->stray_max_us = 10 * S;
+	scene_let_go(lock);
+	scene_break(0, 3);
+	ck_assert_int_eq(sim_heard(lock, RLK_RELEASED), REDLOCK_ENOQUORUM);
+	scene_waiting(lock);
+	sim_run(closed_us + 10 * S - 1 - sim->now_us);
+	ck_assert_uint_eq(sim_conns_releasing("ours", 4), 7);
+	ck_assert_uint_lt(scene_until_had_us(lock), 2 * S);
+}
+
+/* Alice owes node 0 a release, and holds the lock again on the others. */
+static struct sim_lock *reuse_without_node_0(void)
+{
+	struct sim_lock *lock;
+
+	scene_new(3);
+	sim_sync_writes(0);
+	scene_enter();
+	lock = scene_holding(scene_ours(alice));
+	scene_stop(0, 1, SIM_KEEPS_ALL);
+	sim_run(10 * MS);
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	return scene_holding(lock);
+}
+
+TEST(a_pending_release_does_not_follow_its_address_to_a_server_of_the_next_lease)
+{
+	reuse_without_node_0();
+	alice->leads_to[0] = 1;
+	alice->leads_to[1] = 0;
+	sim_break(alice, 1);
+	sim_run(2 * S);
+	ck_assert_int_eq(alice->nodes[0].state, RLK_UP);
+	ck_assert_ptr_nonnull(sim_key(1, JOB));
+}
+
+TEST(a_pending_release_of_a_reused_token_outlasts_a_durable_restart)
+{
+	reuse_without_node_0();
+	sim_start(0);
+	sim_run(2 * S);
+	ck_assert_ptr_null(sim_key(0, JOB));
+}
+
+TEST(a_server_that_a_release_may_still_reach_has_no_vote_under_another_address)
+{
+	struct sim_lock *lock = alice_holds(3, scene_ours);
+
+	sim->stray_percent = 100;
+	sim->stray_min_us = sim->stray_max_us = 5 * S;
+	scene_let_go(lock);
+	sim_break(alice, 0);
+	sim_run(1 * S);
+	alice->leads_to[0] = 1;
+	alice->leads_to[1] = 0;
+	scene_break(0, 2);
+	scene_stop(1, 2, SIM_KEEPS_ALL);
+	sim_run(1 * S);
+	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
+}
+
 /* ---- Commands that wait for the first connection --------------------------------------------- */
 
 /* A client whose connection to node 2 takes its time. */
