@@ -138,11 +138,12 @@ struct chaos {
 	bool may_change; /* Votes are checked: servers may take over unseen. */
 	uint64_t clock_set_us[SIM_NODES_MAX];
 	bool client_rates, client_clocks, uneven;
-	uint32_t replaceable;	      /* Nodes that may be replaced without a trace. */
-	uint32_t crossed;	      /* Servers whose addresses may lead to one another. */
-	bool switches;		      /* Addresses may pass to servers that have been used. */
-	bool durable;		      /* Every node keeps its data. */
-	bool stages_rival, has_rival; /* See chaos_rival.c. */
+	uint32_t replaceable;		   /* Nodes that may be replaced without a trace. */
+	uint32_t crossed;		   /* Servers whose addresses may lead to one another. */
+	uint64_t detour_us[SIM_NODES_MAX]; /* When a detour from or to the server last ended. */
+	bool switches;			   /* Addresses may pass to servers that have been used. */
+	bool durable;			   /* Every node keeps its data. */
+	bool stages_rival, has_rival;	   /* See chaos_rival.c. */
 	unsigned client_count, slot_count;
 	struct sim_client *clients[CHAOS_CLIENTS_MAX];
 	struct chaos_slot slots[CHAOS_SLOTS_MAX];

@@ -93,12 +93,35 @@ static void set_clock(unsigned node, struct sim_dice *dice)
 	sim_set_clock(node, back ? -by_us : by_us);
 }
 
+/* A client cannot tell a detour to a server that has lost its data from a restart of the right one.
+ * So the two do not happen to one server within the life of a lease. */
+static bool is_long_ago(uint64_t at_us)
+{
+	return at_us + 1200 * (uint64_t)sim->config.max_ttl_ms < sim->now_us ||
+	       !sim_assumes(SIM_STABLE_ADDRESSES);
+}
+
+static bool may_lose_data(unsigned node)
+{
+	for (const struct sim_client *client = sim->clients; client != NULL;
+	     client = client->next) {
+		for (unsigned i = 0; i < sim->node_count; i++) {
+			if (client->leads_to[i] != i &&
+			    (i == node || client->leads_to[i] == node)) {
+				return is_long_ago(sim->now_us);
+			}
+		}
+	}
+	return is_long_ago(chaos->detour_us[node]);
+}
+
 static void lead(struct sim_client *client, unsigned address, unsigned server)
 {
 	if (client->leads_to[address] == server) {
 		return;
 	}
 	sim_note("client %u: address %u leads to node %u", client->index, address, server);
+	chaos->detour_us[address] = chaos->detour_us[client->leads_to[address]] = sim->now_us;
 	client->leads_to[address] = server;
 	for (unsigned i = 0; i < client->cluster.node_count; i++) {
 		if (client->route[i] == address) {
@@ -111,7 +134,8 @@ void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice
 {
 	unsigned server = (unsigned)dice_between(dice, 0, sim->node_count - 1);
 
-	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0) {
+	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0 &&
+	    is_long_ago(sim->servers[node].lost_us) && is_long_ago(sim->servers[server].lost_us)) {
 		lead(client, node, server);
 	}
 }
@@ -174,8 +198,10 @@ static void harm_node(struct fault *fault)
 
 	switch (fault->kind) {
 	case CHAOS_CRASH:
-		if (up) {
+		if (up && may_lose_data(fault->node)) {
 			chaos_crash(fault->node, &fault->dice);
+		} else if (up) {
+			sim_stop(fault->node, SIM_KEEPS_ALL, false);
 		}
 		break;
 	case CHAOS_SAVE:
@@ -200,7 +226,7 @@ static void harm_node(struct fault *fault)
 		}
 		break;
 	case CHAOS_TAKE_OVER:
-		if (up) {
+		if (up && may_lose_data(fault->node)) {
 			chaos_take_over(fault->node, &fault->dice);
 		}
 		break;
@@ -211,7 +237,9 @@ static void harm_node(struct fault *fault)
 		chaos_replace(fault->node, &fault->dice);
 		break;
 	case CHAOS_WIPE:
-		chaos_wipe(fault->node, &fault->dice);
+		if (may_lose_data(fault->node)) {
+			chaos_wipe(fault->node, &fault->dice);
+		}
 		break;
 	case CHAOS_ADMIT:
 		chaos_admit(&fault->dice);
@@ -255,11 +283,15 @@ static void on_mend(void *data)
 		mend_node(fault->node);
 		break;
 	case CHAOS_BARRED:
-		chaos_promote(fault->node, &fault->dice);
+		if (may_lose_data(fault->node)) {
+			chaos_promote(fault->node, &fault->dice);
+		}
 		mend_node(fault->node);
 		break;
 	case CHAOS_TAKE_OVER:
-		chaos_hand_back(fault->node, &fault->dice);
+		if (may_lose_data(fault->node)) {
+			chaos_hand_back(fault->node, &fault->dice);
+		}
 		break;
 	case CHAOS_SYNC:
 		chaos_switch_syncing(fault->node);

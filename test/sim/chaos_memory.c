@@ -150,7 +150,9 @@ void chaos_replace(unsigned node, struct sim_dice *dice)
 {
 	unsigned i;
 
-	if (!sim->servers[node].up) {
+	/* After a detour, a client cannot tell which server a new one has replaced. */
+	if (!sim->servers[node].up ||
+	    ((chaos->crossed >> node & 1) != 0 && sim_assumes(SIM_STABLE_ADDRESSES))) {
 		return;
 	}
 	if (chaos->switches || dice_chance(dice, 10)) {

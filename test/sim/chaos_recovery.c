@@ -238,15 +238,14 @@ static void check_quiet(void)
 }
 
 /* One after the other, each can have its lock and give it back. */
-static void check_alive(void)
+static void check_alive(uint64_t wait_ms)
 {
 	unsigned i;
 	int status;
 
 	for (i = 0; i < chaos->slot_count; i++) {
 		struct sim_lock *lock = chaos->slots[i].lock;
-		status =
-			sim_acquired(lock, (chaos->groups ? 30000 : 10000) + 2 * chaos_spread_ms());
+		status = sim_acquired(lock, wait_ms + 2 * chaos_spread_ms());
 		if (status == REDLOCK_ENOQUORUM && chaos_no_fence_fits(lock, UINT32_MAX)) {
 			continue;
 		}
@@ -323,7 +322,7 @@ static void recover_with_groups(void)
 		sim_run(1100000);
 	} while (!all_are_settled());
 	check_quiet();
-	check_alive();
+	check_alive(10000 + chaos_aftermath_us() / 1000); /* Law of leftovers. */
 }
 
 void chaos_recover(void)
@@ -360,9 +359,9 @@ void chaos_recover(void)
 	/* Longer than any guard, and than what may be stray can live. */
 	sim_run(3000 * (uint64_t)sim->config.max_ttl_ms);
 	check_quiet();
-	check_alive();
+	check_alive(10000);
 	chaos_deleted();
-	sim_run(2000000);
+	sim_run(2000000 + 1200 * (uint64_t)sim->config.max_ttl_ms); /* Law of late commands. */
 	for (lock = sim->locks; lock != NULL; lock = lock->next) {
 		if (!lock->freed && !lock->client->killed) {
 			sim_lock_free(lock);

@@ -133,11 +133,17 @@ void sim_wipe(unsigned node, enum sim_wipe how)
 	struct sim_server *server = &sim->servers[node];
 	struct sim_statistics *counted = &server->statistics;
 	struct sim_data kept = server->data;
+	uint64_t intact_us = server->intact_us, lost_us = server->lost_us;
 
 	sim_note("node %u is wiped, way %d", node, (int)how);
 	/* A server to which no client has ever logged in has no locks to lose. */
 	if (counted->log_ins > 0 || kept.born_us != 0 || kept.listed > 0) {
 		sim_lose_data(node);
+		/* Without a login, its locks are from before the process started. */
+		if (counted->log_ins == 0 && counted->resets == 0) {
+			server->intact_us = intact_us;
+			server->lost_us = lost_us > counted->since_us ? lost_us : counted->since_us;
+		}
 	}
 	server->wipes++;
 	counted->flushes += how == SIM_FLUSH;
