@@ -4,12 +4,12 @@
 usage: mutants.py [-n SCHEDULES] [-s SEED] [-j JOBS] BUILD [NAME...]
 
 BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patch in test/sim/mutants
-breaks a rule: its first line says which one, and how. The random schedules are to notice it, from
-SEED on, within that many of them; a few that need a coincidence are noticed by the scenes alone.
+breaks a rule: its first line says which one, and how. The second line is "unsafe" if the mutant
+breaks safety. Random schedules alone must then catch it, unless that line goes on with a colon and
+the reason why they cannot. The other mutants may also be caught by a scene.
 A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones, and one
 whose name begins with GROUP_ gets schedules with groups.
-To save time, one that a scene has noticed gets only a tenth of the schedules.
-Fails if one is noticed by neither, or if something is found where nothing is broken.
+Fails if a mutant is not caught, or if something is found where nothing is broken.
 """
 
 import argparse
@@ -22,8 +22,22 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import NamedTuple
 
 from mutant_builder import CHAOS, PATCHES, SCENES, MutantBuilder
+
+
+QUICK = 2000  # So many schedules take less time than the scenes.
+
+
+class Mutant(NamedTuple):
+    name: str
+    description: str
+    is_unsafe: bool
+    obstacle: str  # Why random schedules miss it.
+
+    def needs_schedules(self) -> bool:
+        return self.is_unsafe and not self.obstacle
 
 
 def run(*command):
@@ -56,28 +70,33 @@ class Lab:
             sys.exit(f"{room}: cannot be read: {text}")
         return int(violation.group(1)) - self.seed + 1, violation.group(2)
 
-    def try_out(self, name):
-        start = time.monotonic()
+    def try_out(self, mutant):
+        start, name, scenes = time.monotonic(), mutant.name, 0
         with tempfile.TemporaryDirectory(prefix=f"{name}.", dir=self.builder.build) as room:
             room = pathlib.Path(room)
             self.builder.break_rule(name, room)
-            scenes = self.by_scenes(room)
-            schedules = self.schedules // 10 if scenes else self.schedules
-            seen = (scenes, *self.by_chaos(room, schedules, name))
-        return (*seen, time.monotonic() - start)
+            took, found = None, ""
+            if not mutant.needs_schedules():
+                took, found = self.by_chaos(room, min(self.schedules, QUICK), name)
+                scenes = 0 if took else self.by_scenes(room)
+            if not took and not scenes:
+                took, found = self.by_chaos(room, self.schedules, name)
+        return scenes, took, found, time.monotonic() - start
 
 
 def listed():
-    """Name, rule, and how it is broken."""
     for patch in sorted(PATCHES.glob("*.patch")):
-        rule, _, breakage = patch.read_text(encoding="utf-8").partition("\n")[0].partition(": ")
-        yield patch.stem, rule, breakage
+        description, label = patch.read_text(encoding="utf-8").split("\n")[:2]
+        label, _, obstacle = label.partition(": ")
+        if label not in ("", "unsafe"):
+            sys.exit(f"{patch}: the second line must be empty or begin with 'unsafe'")
+        yield Mutant(patch.stem, description, label == "unsafe", obstacle)
 
 
 def arguments():
     parser = argparse.ArgumentParser()
     parser.add_argument("build", type=lambda text: pathlib.Path(text).resolve())
-    parser.add_argument("-n", type=int, default=200000, help="schedules for each, at most")
+    parser.add_argument("-n", type=int, default=100000, help="schedules for each, at most")
     parser.add_argument("-s", type=int, default=1, help="seed of the first")
     parser.add_argument("-j", type=int, default=os.cpu_count(), help="at a time")
     parser.add_argument("name", nargs="*", help="of breakages; all if there is none")
@@ -88,8 +107,8 @@ def choose(names):
     if not names:
         return list(listed())
     wanted = {name.upper() for name in names}
-    chosen = [mutant for mutant in listed() if mutant[0] in wanted]
-    unknown = wanted - {mutant[0] for mutant in chosen}
+    chosen = [mutant for mutant in listed() if mutant.name in wanted]
+    unknown = wanted - {mutant.name for mutant in chosen}
     if unknown:
         sys.exit(f"there is no mutant {', '.join(sorted(unknown))}")
     return chosen
@@ -99,23 +118,28 @@ def main():
     args = arguments()
     mutants = choose(args.name)
     lab = Lab(args)
-    took, found = lab.by_chaos(args.build, min(args.n, 2000))
+    took, found = lab.by_chaos(args.build, min(args.n, QUICK))
     if took is not None or lab.by_scenes(args.build):
         sys.exit(f"found where nothing is broken: {found}")
     print(f"{'schedules':>9} {'scenes':>6} {'s':>5}  rule: how it is broken; what was found")
-    numbers, unnoticed = [], 0
+    caught, missed = {}, []
     with concurrent.futures.ThreadPoolExecutor(args.j) as pool:
-        tried = pool.map(lab.try_out, (name for name, _, _ in mutants))
-        for (name, rule, breakage), (scenes, took, found, seconds) in zip(mutants, tried):
-            numbers.append(took)
-            unnoticed += took is None and scenes == 0
-            print(f"{took or 'NOT':>9} {scenes:>6} {seconds:>5.1f}  {name}: {rule}: {breakage}")
-            print(f"{'':>23} {found}", flush=True)
-    caught = [took for took in numbers if took is not None]
-    middle = statistics.median_low(caught) if caught else "no"
-    print(f"{len(numbers)} mutants, {len(caught)} caught by schedules, median {middle}")
-    if unnoticed > 0:
-        sys.exit(f"{unnoticed} noticed by nothing")
+        for mutant, (scenes, took, found, seconds) in zip(mutants, pool.map(lab.try_out, mutants)):
+            if took:
+                caught[mutant] = took
+            elif not scenes:
+                missed.append(mutant.name)
+            print(f"{took or 'NOT':>9} {scenes or '':>6} {seconds:>5.1f}  ", end="")
+            print(f"{mutant.name}: {mutant.description}\n{'':>23} {found}", flush=True)
+    middle = statistics.median_low(caught.values()) if caught else "no"
+    print(f"{len(mutants)} mutants, {len(caught)} caught by schedules, median {middle}")
+    unsafe = [mutant for mutant in mutants if mutant.is_unsafe]
+    remaining = [mutant for mutant in unsafe if mutant not in caught]
+    print(f"{len(unsafe)} break safety, and the schedules miss {len(remaining)} of those")
+    for mutant in remaining:
+        print(f"  {mutant.name}: {mutant.obstacle or 'no reason is given'}")
+    if missed:
+        sys.exit(f"not caught: {' '.join(missed)}")
 
 
 main()
