@@ -137,6 +137,9 @@ void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice
 	if ((chaos->crossed >> node & chaos->crossed >> server & 1) != 0 &&
 	    is_long_ago(sim->servers[node].lost_us) && is_long_ago(sim->servers[server].lost_us)) {
 		lead(client, node, server);
+		if (!chaos->over && dice_chance(dice, 40)) {
+			lead(client, server, node);
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ enum shape {
 	THREE_VOTERS,
 	BESIDE_TWO_SERVERS,
 	TWO_GROUPS_AND_A_SERVER,
+	LISTED_TWICE_BESIDE_A_SERVER,
 	ONE_TO_THREE_VOTERS,
 	ONE_TO_THREE_BY_OTHER_HOSTS, /* The URLs do not show that they share a voter. */
 	PLAIN_TO_GROUP
@@ -42,7 +43,7 @@ static void draw_voter(unsigned place, struct sim_dice *dice)
 
 void chaos_groups_new(uint64_t seed)
 {
-	static const unsigned places[] = {1, 3, 3, 3, 3, 4, 2};
+	static const unsigned places[] = {1, 3, 3, 3, 3, 3, 4, 2};
 	struct sim_dice dice = dice_for(seed, CHAOS_GROUPS);
 	enum shape shape = dice_chance(&dice, 30)
 				   ? ONE_VOTER
@@ -56,6 +57,10 @@ void chaos_groups_new(uint64_t seed)
 	case ONE_VOTER:
 	case BESIDE_TWO_SERVERS:
 		draw_voter(0, &dice);
+		break;
+	case LISTED_TWICE_BESIDE_A_SERVER:
+		draw_voter(0, &dice);
+		draw_url(sim->groups[0], 1, 1, &dice);
 		break;
 	case THREE_VOTERS:
 		draw_url(draw_group(SIM_CLUSTER, 3, &dice), 0, 3, &dice);

@@ -14,12 +14,13 @@ enum step { OLD, BOTH, NEW, STEPS };
 
 static struct {
 	struct rlk_lists lists[STEPS];
-	unsigned step[CHAOS_CLIENTS_MAX]; /* As it is in the settings of each client. */
-	uint32_t taken_back;		  /* Clients that were sent back to "old". */
-	uint64_t clean_us;		  /* The check has named no client since; or RLK_NEVER. */
-	bool last_step_begun;		  /* There is no way back to "old" any more. */
-	unsigned back_percent;		  /* Of steps, unless a change is pending. */
-	uint32_t acts;			  /* Ordinal. */
+	unsigned step[CHAOS_CLIENTS_MAX];   /* As it is in the settings of each client. */
+	uint32_t taken_back;		    /* Clients that were sent back to "old". */
+	uint64_t clean_us;		    /* The check has named no client since; or RLK_NEVER. */
+	uint64_t old_us[CHAOS_CLIENTS_MAX]; /* When each client may last have been at "old". */
+	bool last_step_begun;		    /* There is no way back to "old" any more. */
+	unsigned back_percent;		    /* Of steps, unless a change is pending. */
+	uint32_t acts;			    /* Ordinal. */
 } change;
 
 void chaos_lists_set(uint32_t old, uint32_t new, struct sim_dice *dice)
@@ -28,6 +29,7 @@ void chaos_lists_set(uint32_t old, uint32_t new, struct sim_dice *dice)
 	change.lists[OLD] = sim_lists(old, 0);
 	change.lists[BOTH] = sim_lists(old, new);
 	change.lists[NEW] = sim_lists(new, 0);
+	memset(change.old_us, 0xff, sizeof change.old_us);
 	change.clean_us = RLK_NEVER;
 	change.back_percent = dice_chance(dice, 30) ? 20 : 0;
 }
@@ -93,6 +95,13 @@ static bool check_names_a_client(void)
 /* The administrator does not know which clients were forgotten, only which were sent back. */
 static void check(void)
 {
+	for (unsigned i = 0; i < chaos->client_count; i++) {
+		if (change.step[i] == OLD || chaos->clients[i]->moves) {
+			change.old_us[i] = RLK_NEVER;
+		} else if (change.old_us[i] == RLK_NEVER) {
+			change.old_us[i] = sim->now_us;
+		}
+	}
 	if (change.clean_us == RLK_NEVER && change.taken_back == 0 && !check_names_a_client()) {
 		change.clean_us = sim->now_us;
 	}
@@ -113,6 +122,18 @@ static uint64_t old_is_over_us(void)
 	return rlk_lists_fit(&change.lists[OLD], &change.lists[NEW])
 		       ? 0 /* These have a majority in common. */
 		       : rlk_later(sim_leases_over_us(change.clean_us), fences_us());
+}
+
+/* A client that keeps running waits for its own leases by itself, so the last one needs no pause.
+ */
+static bool may_hurry(unsigned index)
+{
+	bool may = !chaos->closes && !chaos->fenced && (chaos->trouble >> CHAOS_KILL & 1) == 0;
+
+	for (unsigned i = 0; i < chaos->client_count; i++) {
+		may &= i == index || sim->now_us >= sim_leases_over_us(change.old_us[i]);
+	}
+	return may;
 }
 
 /* The client gets the lists of that step: as it runs, or by a new start. */
@@ -157,7 +178,8 @@ static void take_step(unsigned index, struct sim_dice *dice)
 		if (step == NEW || (step == BOTH && !change.last_step_begun)) {
 			give(index, step - 1, true, dice);
 		}
-	} else if (step == OLD || (step == BOTH && sim->now_us >= old_is_over_us())) {
+	} else if (step == OLD ||
+		   (step == BOTH && (sim->now_us >= old_is_over_us() || may_hurry(index)))) {
 		give(index, step + 1, true, dice);
 	}
 }

@@ -133,7 +133,8 @@ static bool all_have_met(unsigned node)
 	return true;
 }
 
-/* A used server takes over. It is restarted first, unless every client can see the switch. */
+/* A used server takes over. It first restarts as a server that is not durable, unless every client
+ * can see the switch. */
 static void install_used(unsigned node, struct sim_dice *dice)
 {
 	bool is_visible = chaos->switches && all_have_met(node);
@@ -142,6 +143,10 @@ static void install_used(unsigned node, struct sim_dice *dice)
 	if (!is_visible && sim_assumes(SIM_STABLE_ADDRESSES)) {
 		sim_save(node);
 		sim_stop(node, SIM_FORGETS_SOME, false);
+		sim_start(node);
+	} else if (dice_chance(dice, 30)) { /* A durable restart does not make it new. */
+		sim->servers[node].lost_unseen = false;
+		sim_stop(node, SIM_KEEPS_ALL, false);
 		sim_start(node);
 	}
 }

@@ -287,7 +287,7 @@ static bool is_settled(const struct sim_client *client)
 	for (unsigned i = 0; i < client->cluster.node_count; i++) {
 		const struct rlk_node *node = &client->nodes[i];
 
-		settled &= node->left ||
+		settled &= (node->left && node->debt_count == 0) ||
 			   (node->state == RLK_UP && node->debt_count + node->in_flight == 0 &&
 			    client->links[i].conn->server == server_at(client->route[i]) &&
 			    !rlk_node_guarded(node, sim_client_now(client)));

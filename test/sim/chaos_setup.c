@@ -372,6 +372,11 @@ void chaos_cast(void)
 	if (dice_chance(dice, 20)) {
 		chaos->trouble = (unsigned)dice_roll(dice);
 	}
+	/* Addresses trade places only if detours are frequent. */
+	if (dice_chance(dice, 8)) {
+		chaos->trouble = 1U << CHAOS_TWIN | 1U << CHAOS_BREAK | 1U << CHAOS_CUT |
+				 1U << dice_between(dice, 0, CHAOS_TROUBLE_KINDS - 1);
+	}
 	forbid();
 	draw_crossed();
 	chaos->client_rates = is_odd(CHAOS_CLIENT_RATES);

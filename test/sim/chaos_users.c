@@ -12,6 +12,13 @@ uint64_t chaos_moment_us(struct sim_dice *dice)
 	if (node->guard_until_us != 0 && dice_chance(dice, 20)) {
 		at_us = sim_clock_when(&lock->client->clock, node->guard_until_us) +
 			dice_between(dice, 0, near_us / 4);
+		if (dice_chance(dice, 50)) { /* The guard ends during the round. */
+			at_us = sim_clock_when(&lock->client->clock, node->guard_until_us) -
+				dice_between(dice, 0, 3 * sim->latency_us + sim->jitter_us);
+		}
+	} else if (node->leaves_us != 0 && node->leaves_us != RLK_NEVER && dice_chance(dice, 30)) {
+		at_us = sim_clock_when(&lock->client->clock, node->leaves_us) -
+			dice_between(dice, 0, 2 * sim->latency_us);
 	} else if (lock->last_until_us != 0 && dice_chance(dice, 40)) {
 		at_us = sim_clock_when(&lock->client->clock, lock->last_until_us) +
 			dice_between(dice, 0, 2 * near_us) - near_us;

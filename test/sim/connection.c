@@ -87,6 +87,7 @@ void sim_conn_detach(struct sim_conn *conn)
 {
 	conn->detached = true;
 	conn->closed_us = sim->now_us;
+	sim_votes_closed(conn);
 	sim_queue_flush(&conn->to_client);
 	orphan(conn);
 	conn->client->has_strays[conn->node] |= conn->to_server.first != NULL;

@@ -56,8 +56,8 @@ static void check_fence(const struct sim_lock *lock)
 static void check_keys(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
-	uint32_t nodes = 0;
-	unsigned i;
+	struct rlk_lists believed;
+	uint32_t nodes;
 
 	sim_fail_if(lock->core == NULL ||
 			    atomic_load(&lock->core->valid_until_us) != lock->seen_until_us,
@@ -65,15 +65,19 @@ static void check_keys(const struct sim_lock *lock)
 	if (sim->forgot || sim->loose) {
 		return;
 	}
-	for (i = 0; i < SIM_SERVERS_MAX; i++) {
-		if ((lock->basis.servers >> i & 1) != 0 && sim_nodes_have(&sim->servers[i], lock)) {
-			nodes |= sim_places_of(&sim->servers[i]);
-		}
-	}
+	nodes = sim_places_with(lock, lock->basis.servers);
 	sim_fail_if(!sim_is_quorum(&lock->basis.lists, nodes),
 		    "client %u holds %s as %.4s with its key on %u of %u nodes", client->index,
 		    lock->resource, lock->core->attempt->token, rlk_count(nodes),
 		    client->cluster.node_count);
+	/* The client decides by these lists whether it may take the next step of a change. */
+	if (client->changes.begun > 0 &&
+	    !sim_was_astray(client, lock->leases[0].since_us - lock->leases[0].ttl_us)) {
+		believed = sim_servers_of(client, &lock->core->attempt->lists);
+		sim_fail_if(!sim_is_quorum(&believed, sim_places_with(lock, UINT32_MAX)),
+			    "client %u rests its lease on %s on lists that have not granted it",
+			    client->index, lock->resource);
+	}
 }
 
 static bool is_over(const struct sim_lease *lease)

@@ -10,12 +10,14 @@ void sim_nodes_voted(struct sim_server *server, const struct sim_command *comman
 /* A command that looks for an expired key deletes it. */
 void sim_nodes_looked(struct sim_server *server, const struct sim_command *command);
 void sim_nodes_released(struct sim_server *server, const struct sim_command *command);
-/* Do all keys of the lease live as long as it does on that node, or may the node have forgotten
- * them? */
-bool sim_nodes_have(const struct sim_server *server, const struct sim_lock *lock);
+/* The places of those @servers on which all keys of the lease live as long as it does, or which may
+ * have forgotten them. */
+uint32_t sim_places_with(const struct sim_lock *lock, uint32_t servers);
 void sim_nodes_counted(const struct sim_lock *lock);
-/* The command was granted. Returns its fencing token if that is a new high there, or else 0. */
-uint64_t sim_nodes_fenced(struct sim_server *server, const struct sim_command *command);
+/* A fenced command was granted where @stored was the last token. Returns its own if that is a new
+ * high there, or else 0. */
+uint64_t sim_nodes_fenced(struct sim_server *server, const struct sim_command *command,
+			  uint64_t stored);
 void sim_nodes_set(const struct sim_conn *conn, const struct sim_command *command);
 /* A node reserves a key for the first client in the queue. */
 void sim_nodes_kept(const struct sim_server *server, const struct sim_place *place);

@@ -6,9 +6,11 @@
  *      servers and leases can hold up a change, and these are what the library reports.
  *   3. Once all servers are well, no change stays pending.
  *   4. Every other node leaves within the longest TTL, also if it was never listed. One that
- *      votes for another address of its server may stay until a millisecond after it is idle. */
+ *      votes for another address of its server may stay until a millisecond after it is idle
+ *      (Law of one vote).
+ *   5. No quorum of the new lists can miss a lease that the client holds. */
 #include "core/validity.h"
-#include "sim.h"
+#include "judge.h"
 
 unsigned sim_judge_change_begun(struct sim_client *client, const struct rlk_lists *nodes)
 {
@@ -25,6 +27,17 @@ static bool has_wanted_lists(const struct sim_client *client)
 	       has.nodes[1] == client->changes.wanted.nodes[1];
 }
 
+static void check_leases(const struct sim_client *client)
+{
+	for (const struct sim_lock *lock = client->locks; lock != NULL; lock = lock->next_live) {
+		sim_fail_if(sim_held(lock) && !lock->handed_over &&
+				    sim_is_quorum(&client->changes.wanted,
+						  ~sim_places_with(lock, UINT32_MAX)),
+			    "client %u takes a step at which its own lease on %s can be missed",
+			    client->index, lock->resource);
+	}
+}
+
 void sim_judge_change_over(struct sim_client *client, unsigned number, int status)
 {
 	bool is_last = number == client->changes.begun;
@@ -36,6 +49,7 @@ void sim_judge_change_over(struct sim_client *client, unsigned number, int statu
 		    "client %u has other lists than it was given", client->index);
 	if (status == 0) {
 		sim_votes_lists(client, &client->changes.wanted);
+		check_leases(client);
 	}
 	client->changes.ended++;
 	client->changes.last_us = sim_client_now(client);

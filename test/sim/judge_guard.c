@@ -74,10 +74,11 @@ static void add_loss(struct sim_conn *conn)
 	const struct sim_server *server = &sim->servers[conn->server];
 	struct sim_standing *standing = &conn->standing;
 	bool was_replaced = server->replaced_us == server->lost_us;
-	bool sees_switch = was_replaced && met->server == conn->server &&
-			   met->login_us < server->lost_us &&
-			   met->login_us > server->statistics.since_us + UPTIME_GRAIN_US &&
-			   server->run_id[0] != '\0';
+	bool is_old = met->login_us > server->statistics.since_us + UPTIME_GRAIN_US ||
+		      (server->vouched_us == 0 && server->switches > 0 &&
+		       server->data.born_us < sim_clock_at(&server->clock, SIM_START_US));
+	bool sees_switch = was_replaced && met->login_us != 0 && met->server == conn->server &&
+			   met->login_us < server->lost_us && is_old && server->run_id[0] != '\0';
 
 	/* SIM_STABLE_ADDRESSES: other clients cannot tell that it has taken over. */
 	if (server->lost_us <= server->vouched_us || (was_replaced && !sees_switch) || sim->loose) {
@@ -85,7 +86,8 @@ static void add_loss(struct sim_conn *conn)
 	}
 	standing->ordinary_us = later(standing->ordinary_us, server->lost_us + max_ttl_us(conn));
 	if (sees_switch) {
-		standing->early_us = later(standing->early_us, server->lost_us + max_ttl_us(conn));
+		standing->switch_us = server->lost_us + max_ttl_us(conn);
+		standing->early_us = later(standing->early_us, standing->switch_us);
 	}
 }
 
@@ -94,7 +96,9 @@ void sim_guard_enrolled(struct sim_conn *conn, const struct rlk_enrolment *enrol
 	const struct sim_server *server = &sim->servers[conn->server];
 	struct sim_standing *standing = &conn->standing;
 	uint64_t born_us = enrolment->born_us;
-	bool may_be_early = !conn->client->cluster.config.may_change && server->intact_us < born_us;
+	bool has_taken_over = enrolment->history.other_us > server->started_us + UPTIME_GRAIN_US;
+	bool may_be_early = !conn->client->cluster.config.may_change &&
+			    server->intact_us < born_us && !has_taken_over;
 
 	standing->login_us = sim->now_us;
 	if (!enrolment->enrolled || !has_guard(conn)) {
@@ -131,7 +135,7 @@ static void check_long_enough(const struct sim_conn *conn)
 void sim_guard_rechecked(struct sim_conn *conn)
 {
 	if (conn->was_admitted && conn->epoch == 0) {
-		conn->standing.early_us = conn->standing.ordinary_us = 0;
+		conn->standing.early_us = conn->standing.ordinary_us = conn->standing.switch_us;
 	}
 	check_long_enough(conn);
 }

@@ -11,6 +11,7 @@
 struct sim_standing {
 	uint64_t login_us;
 	uint64_t early_us, ordinary_us;
+	uint64_t switch_us;   /* The part of the guard that no admission ends. */
 	uint64_t alone_us;    /* Until then, a former master may be trusted. */
 	uint64_t fence_floor; /* A former master may have granted this fencing token. */
 };
@@ -63,6 +64,8 @@ struct sim_past_lists {
 void sim_votes_lists(struct sim_client *client, const struct rlk_lists *lists);
 void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *message);
 void sim_votes_release(const struct sim_conn *conn, const struct rlk_command *command);
+/* The client lets go of a connection. Call before the core ends its requests. */
+void sim_votes_closed(const struct sim_conn *conn);
 /* The lock claims a lease until that time on its client's clock. Sets its basis. */
 void sim_votes_prove(struct sim_lock *lock, uint64_t until_us);
 void sim_votes_free(struct sim_client *client);

@@ -2,7 +2,8 @@
  *
  *   1. "Held by another owner", as an outcome or while waiting, needs a refusal, a key that was
  *      read, or a lease of the same client. Locks that want a resource together share this.
- *   2. "Free" needs replies from enough nodes that could vote when they replied.
+ *   2. "Free" needs replies from enough nodes that could vote when they replied, to
+ *      questions that followed the first ones.
  *   3. With unless_held, a refused lock does not try again while all its looks fail.
  *   4. Nor does it go on waiting for a rival whose keys the nodes have reported as gone. */
 #include "core/votes.h"
@@ -69,14 +70,21 @@ static bool remembers(const struct sim_conn *conn)
 	return !node->barred && node->young_until_us <= sim_client_now(conn->client);
 }
 
-static void note_read(const struct sim_conn *conn, const struct rlk_name *name)
+static void note_read(const struct sim_conn *conn, const struct rlk_name *name,
+		      const struct sim_message *message)
 {
+	uint64_t lost_us = sim->servers[conn->server].lost_us;
 	struct sim_client *client = conn->client;
 	struct sim_read *read = &client->reads[index_of(name->bytes)][conn->node];
 
-	read->early_us = sim->now_us;
+	/* With this option, the client has to notice that another server answers. */
+	if (sim->config.may_change && lost_us > conn->standing.login_us &&
+	    lost_us < message->run_us) {
+		return;
+	}
+	read->early_us = message->sent_us;
 	if (client->nodes[conn->node].guard_until_us <= sim_client_now(client)) {
-		read->ordinary_us = sim->now_us;
+		read->ordinary_us = message->sent_us;
 	}
 }
 
@@ -88,8 +96,8 @@ void sim_replies_free(const struct sim_client *client, const char *resource, uin
 	unsigned i;
 
 	for (i = 0; i < client->cluster.node_count; i++) {
-		early |= (uint32_t)(reads[i].early_us >= asked_us) << i;
-		ordinary |= (uint32_t)(reads[i].ordinary_us >= asked_us) << i;
+		early |= (uint32_t)(reads[i].early_us > asked_us) << i;
+		ordinary |= (uint32_t)(reads[i].ordinary_us > asked_us) << i;
 	}
 	for (i = 0; i < RLK_LISTS_MAX; i++) {
 		sim_fail_if(rlk_count(lists->nodes[i] & ordinary) < lists->quorum[i] &&
@@ -115,7 +123,7 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 	uint32_t empty = 0;
 	unsigned i;
 
-	/* A reply may not count if another server can be behind the address. */
+	/* Law of one vote: a reply may not count if another server can be behind the address. */
 	if (sim->config.may_change || lock->client->cluster.moved_us >= lock->core->asked_us) {
 		return;
 	}
@@ -194,7 +202,7 @@ void sim_replies_answered(const struct sim_conn *conn, const struct sim_message 
 		return;
 	}
 	if (answer->kind == RLK_VALUE && !rlk_is_several(name) && remembers(conn)) {
-		note_read(conn, name);
+		note_read(conn, name, message);
 	}
 	for (lock = conn->client->locks; lock != NULL; lock = lock->next_live) {
 		if (lock->taken != NULL && rlk_lock_wants(lock->core)) {

@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_JUDGE_REPLIES_H
 #define REDLOCK_TEST_JUDGE_REPLIES_H
 
-/* When a node last let a client read a key, by the world's time. */
+/* When a client sent the last question by which it has read a key, by the world's time. */
 struct sim_read {
 	uint64_t early_us;    /* While it was not young. */
 	uint64_t ordinary_us; /* After its restart guard. */
@@ -22,8 +22,8 @@ struct sim_replies {
 
 void sim_replies_asked(struct sim_lock *lock);
 void sim_replies_answered(const struct sim_conn *conn, const struct sim_message *message);
-/* A client may have to discard a reply from a master whose trust has lapsed, so no judge may expect
- * it to act on one. */
+/* Law of silence: a client may have to discard a reply from a master whose trust has lapsed, so no
+ * judge may expect it to act on one. */
 bool sim_reply_is_confirmed(const struct sim_conn *conn);
 /* The lock's lease has begun. */
 void sim_replies_begun(const struct sim_lock *lock);

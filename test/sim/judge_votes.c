@@ -23,8 +23,8 @@ enum step { LASTS, FENCED, UNRELEASED, TRUSTED, UNGUARDED, STEPS };
 
 /* The last grant from an address. */
 struct grant {
-	const struct sim_server *server; /* NULL: there is none. */
-	uint64_t until_us, read_us;	 /* By the client's clock. */
+	const struct sim_server *server;     /* NULL: there is none. */
+	uint64_t sent_us, until_us, read_us; /* By the client's clock. */
 	uint64_t granted_us;
 	uint64_t fence; /* 0: none that was new to the server. */
 	uint64_t epoch; /* Of the client's connection to that master by its group, or 0. */
@@ -41,6 +41,15 @@ struct sim_ledger {
 	uint64_t until_us, proved_us; /* The latest end of a grant, and of a lease. */
 	struct sim_basis basis;
 	struct grant grants[SIM_NODES_MAX];
+};
+
+/* The release of a supplied token on a connection that has closed. Whether it really survives does
+ * not matter, because the client cannot know. */
+struct sim_unanswered {
+	struct sim_unanswered *next;
+	unsigned server, run;
+	uint64_t name, until_us;
+	char token[RLK_TOKEN_MAX + 1];
 };
 
 uint64_t sim_validity_us(const struct sim_client *client, uint32_t ttl_ms)
@@ -137,8 +146,13 @@ static struct sim_ledger *open_ledger(struct sim_client *client, const struct rl
 
 void sim_votes_free(struct sim_client *client)
 {
+	struct sim_unanswered *release;
 	struct sim_ledger *ledger;
 
+	while ((release = client->unanswered) != NULL) {
+		client->unanswered = release->next;
+		free(release);
+	}
 	while ((ledger = client->ledgers) != NULL) {
 		client->ledgers = ledger->next;
 		free(ledger);
@@ -197,8 +211,8 @@ void sim_votes_answered(const struct sim_conn *conn, const struct sim_message *m
 	grant = &ledger->grants[conn->node];
 	supersede(client, grant);
 	grant->server = &sim->servers[conn->server];
-	grant->until_us = sim_clock_at(&client->clock, message->sent_us) +
-			  sim_validity_us(client, message->command.ttl_ms);
+	grant->sent_us = sim_clock_at(&client->clock, message->sent_us);
+	grant->until_us = grant->sent_us + sim_validity_us(client, message->command.ttl_ms);
 	grant->read_us = sim_client_now(client);
 	grant->granted_us = message->run_us;
 	grant->fence = message->new_fence;
@@ -238,6 +252,49 @@ void sim_votes_release(const struct sim_conn *conn, const struct rlk_command *co
 	}
 }
 
+void sim_votes_closed(const struct sim_conn *conn)
+{
+	const struct rlk_request *request =
+		conn->ear ? NULL : conn->client->nodes[conn->node].first;
+
+	for (; request != NULL; request = request->next) {
+		struct rlk_command command;
+		struct sim_unanswered *release;
+
+		if (!request->sent || request->op != RLK_OP_RELEASE) {
+			continue;
+		}
+		command = rlk_request_describe(request);
+		if (command.supplied) {
+			release = sim_alloc(sizeof *release);
+			*release = (struct sim_unanswered){conn->client->unanswered,
+							   conn->server,
+							   conn->run,
+							   command.name->hash,
+							   sim->now_us + rlk_us(command.ttl_ms),
+							   ""};
+			memcpy(release->token, command.token, command.token_len);
+			conn->client->unanswered = release;
+		}
+	}
+}
+
+static bool may_be_released(const struct sim_lock *lock, const struct grant *grant)
+{
+	const struct rlk_attempt *attempt = lock->core->attempt;
+	const struct sim_server *server = grant->server;
+
+	for (const struct sim_unanswered *at = lock->client->unanswered; at != NULL;
+	     at = at->next) {
+		if (at->server == server->index && at->run == server->runs &&
+		    grant->granted_us <= at->until_us && at->name == attempt->name->hash &&
+		    strcmp(at->token, attempt->token) == 0) {
+			return true;
+		}
+	}
+	return (sim_conns_releasing(attempt->token, attempt->token_len) >> server->index & 1) != 0;
+}
+
 /* ---- The proof ------------------------------------------------------------------------------- */
 
 /* Sets of places, apart from the last. */
@@ -252,6 +309,14 @@ static uint64_t judged_us(const struct sim_lock *lock, const struct grant *grant
 	return lock->seen_until_us == 0 ? grant->granted_us : sim->now_us;
 }
 
+static bool lasts(const struct sim_lock *lock, const struct grant *grant, uint64_t until_us)
+{
+	uint64_t most_us = rlk_us(lock->core->config.max_hold_ms);
+
+	return grant->server != NULL && grant->until_us >= until_us &&
+	       (most_us == 0 || rlk_later(grant->sent_us, most_us) >= until_us);
+}
+
 static enum step first_failure(const struct sim_lock *lock, const struct grant *grant,
 			       bool for_group)
 {
@@ -263,8 +328,7 @@ static enum step first_failure(const struct sim_lock *lock, const struct grant *
 	    (grant->fence != attempt->fence || grant->fence <= standing->fence_floor)) {
 		return FENCED;
 	}
-	if (lock->core->config.token_len > 0 &&
-	    (sim_conns_releasing(attempt->token, attempt->token_len) >> server->index & 1) != 0) {
+	if (lock->core->config.token_len > 0 && may_be_released(lock, grant)) {
 		return UNRELEASED;
 	}
 	if (for_group &&
@@ -352,7 +416,7 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 		if (conn != NULL && conn->standing.login_us == grant->own.login_us) {
 			grant->own = conn->standing; /* It may have been admitted since. */
 		}
-		if (grant->server != NULL && grant->until_us >= until_us) {
+		if (lasts(lock, grant, until_us)) {
 			add(&count, lock, grant);
 		}
 	}

@@ -70,6 +70,7 @@ void sim_server_init(unsigned index)
 	struct sim_server *server = &sim->servers[index];
 
 	server->index = index;
+	sim->all_servers |= UINT32_C(1) << index;
 	server->clock.base_us = SIM_WALL_US;
 	server->up = server->loaded_all = true;
 	server->dice = dice_for(sim->seed, index);

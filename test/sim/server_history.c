@@ -108,6 +108,7 @@ void sim_switch(unsigned node, bool back)
 
 	standbys[node] = *server;
 	sim_replace(node, SIM_FORGETS_ALL, 3600 * SECOND_US);
+	server->past_process = 0; /* It is the standby now. */
 	if (server->switches++ > 0 && back) {
 		sim_note("node %u is the server from before the last switch", node);
 		server->data = standby.data;

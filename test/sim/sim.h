@@ -163,6 +163,7 @@ struct sim_client {
 	struct sim_past_lists lists[SIM_LISTS_KEPT];	     /* Latest first. */
 	uint64_t trusted_us[SIM_GROUPS_MAX][SIM_EPOCHS_MAX]; /* By its clock. */
 	uint64_t astray_us;
+	struct sim_unanswered *unanswered;
 
 	/* witness.c */
 	struct sim_group_link *groups[SIM_URLS_MAX];
@@ -371,6 +372,7 @@ struct sim {
 	struct sim_event *events; /* A heap. */
 	size_t count, room;
 	unsigned node_count, client_count;
+	uint32_t all_servers;	  /* The set of those in use. */
 	uint32_t shortest_ttl_ms; /* Of all locks so far. */
 	struct rlk_config config; /* For new clients. */
 	struct rlk_lists lists;	  /* The same; empty: all nodes are in one. */
