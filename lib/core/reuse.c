@@ -38,9 +38,13 @@ bool rlk_reuse_leads_to(const struct rlk_node *node, const struct rlk_claim *deb
 	return server.process == debt->to.process || server.data == debt->to.data;
 }
 
+/* The attempt's time is that of its last broken connection, which may be another node's. */
 static bool is_late(const struct rlk_node *node, const struct rlk_claim *debt)
 {
-	return debt->late && rlk_now(node->cluster) < rlk_attempt_of(node, debt)->late_until_us;
+	uint64_t until_us = rlk_attempt_of(node, debt)->late_until_us;
+
+	return debt->late &&
+	       rlk_now(node->cluster) < (debt->dies_us < until_us ? debt->dies_us : until_us);
 }
 
 bool rlk_reuse_may_arrive(const struct rlk_node *node, const struct rlk_claim *debt)

@@ -296,6 +296,10 @@ static void on_first_visit(void *data)
 	unsigned i;
 
 	(void)data;
+	if ((chaos->replaceable & ~chaos->crossed & 1) != 0 && sim->servers[0].up &&
+	    dice_chance(&chaos->dice, 50)) {
+		sim_replace(0, SIM_FORGETS_ALL, HOUR_US);
+	}
 	for (i = 0; i < sim->node_count; i++) {
 		is_true &=
 			sim->servers[i].lost_us == 0 || sim->servers[i].asked[RLK_OP_ACQUIRE] == 0;

@@ -4,6 +4,7 @@
  *      ends 3 s, less drift, after the first of them was asked.
  *   2. It ends at once if the master itself has reported a later epoch.
  *   3. It lasts while all witnesses have named the master within that time.
+ *   4. Of two URLs in one list, the second has no vote once a witness has answered for both.
  *
  * The other judges may read a node's trust from the core, because it is checked here. */
 #include "judge.h"
@@ -113,6 +114,23 @@ static void check_trust(const struct sim_conn *conn, const struct sim_group_link
 		    server->index);
 }
 
+static void check_listed_twice(const struct sim_client *client, unsigned node)
+{
+	const struct sim_group_link *first = client->groups[0], *second = client->groups[1];
+
+	if (first == NULL || second == NULL || first->url->group != second->url->group ||
+	    client->changes.begun > 0 || client->lists[0].lists.nodes[1] != 0 ||
+	    sim->places[client->route[node]].url != second->url ||
+	    client->nodes[node].state != RLK_UP) {
+		return;
+	}
+	for (unsigned i = 0; i < first->url->group->machines; i++) {
+		sim_fail_if(first->said[i].total != 0 && second->said[i].total != 0 &&
+				    !client->nodes[node].barred,
+			    "client %u gives a group a second vote", client->index);
+	}
+}
+
 void sim_groups_turn(const struct sim_client *client)
 {
 	for (unsigned i = 0; sim->group_count > 0 && i < client->cluster.node_count; i++) {
@@ -121,6 +139,7 @@ void sim_groups_turn(const struct sim_client *client)
 		if (conn != NULL && conn->epoch != 0) {
 			check_trust(conn,
 				    client->groups[sim->places[client->route[i]].url - sim->urls]);
+			check_listed_twice(client, i);
 		}
 	}
 }

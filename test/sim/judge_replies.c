@@ -3,7 +3,7 @@
  *   1. "Held by another owner", as an outcome or while waiting, needs a refusal, a key that was
  *      read, or a lease of the same client. Locks that want a resource together share this.
  *   2. "Free" needs replies from enough nodes that could vote when they replied, to
- *      questions that followed the first ones.
+ *      questions that followed an earlier reply.
  *   3. With unless_held, a refused lock does not try again while all its looks fail.
  *   4. Nor does it go on waiting for a rival whose keys the nodes have reported as gone. */
 #include "core/votes.h"
@@ -82,9 +82,9 @@ static void note_read(const struct sim_conn *conn, const struct rlk_name *name,
 	    lost_us < message->run_us) {
 		return;
 	}
-	read->early_us = message->sent_us;
+	read->early_us = message->looked_us;
 	if (client->nodes[conn->node].guard_until_us <= sim_client_now(client)) {
-		read->ordinary_us = message->sent_us;
+		read->ordinary_us = message->looked_us;
 	}
 }
 
@@ -193,6 +193,9 @@ void sim_replies_answered(const struct sim_conn *conn, const struct sim_message 
 
 	if (!refuses && op != RLK_OP_INSPECT) {
 		return;
+	}
+	if (op == RLK_OP_INSPECT) {
+		conn->client->looked_us = sim->now_us;
 	}
 	name = rlk_request_describe(message->request).name;
 	if (refuses || answer->held) {

@@ -2,7 +2,7 @@
 #ifndef REDLOCK_TEST_JUDGE_REPLIES_H
 #define REDLOCK_TEST_JUDGE_REPLIES_H
 
-/* When a client sent the last question by which it has read a key, by the world's time. */
+/* The last time that a node let a client read a key: when the reply before that question came. */
 struct sim_read {
 	uint64_t early_us;    /* While it was not young. */
 	uint64_t ordinary_us; /* After its restart guard. */

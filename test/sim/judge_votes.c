@@ -416,6 +416,10 @@ void sim_votes_prove(struct sim_lock *lock, uint64_t until_us)
 		if (conn != NULL && conn->standing.login_us == grant->own.login_us) {
 			grant->own = conn->standing; /* It may have been admitted since. */
 		}
+		if (lock->seen_until_us == 0 && lock->core->config.token_len > 0) {
+			/* An adoption knows nothing of the grants of the lease before. */
+			grant->ordinary_until_us = grant->early_until_us = 0;
+		}
 		if (lasts(lock, grant, until_us)) {
 			add(&count, lock, grant);
 		}

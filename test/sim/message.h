@@ -28,6 +28,7 @@ struct sim_message {
 	uint64_t run_us;    /* Of an answer: when the server ran the command. */
 	uint64_t new_fence; /* It granted this fencing token, and never as high a one before; or 0.
 			     */
+	uint64_t looked_us; /* The client's, when it sent the question. */
 	struct rlk_request *request;
 	struct sim_command command;
 	struct rlk_answer answer;

@@ -288,6 +288,26 @@ TEST(a_server_that_a_release_may_still_reach_has_no_vote_under_another_address)
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
 }
 
+TEST(a_node_that_keeps_losing_releases_does_not_keep_another_one_from_voting)
+{
+	struct sim_lock *lock;
+
+	scene_new(3);
+	sim->config.max_ttl_ms = 10000;
+	scene_enter();
+	lock = scene_holding(scene_ours(alice));
+	sim_run(10 * MS);
+	scene_let_go(lock);
+	sim_break(alice, 1);
+	scene_restart(0, 1, SIM_FORGETS_ALL);
+	for (unsigned i = 0; i < 15; i++) {
+		sim_run(1 * S);
+		scene_until(alice->nodes[1].in_flight > 0);
+		sim_break(alice, 1);
+	}
+	scene_holding(lock);
+}
+
 /* ---- Commands that wait for the first connection --------------------------------------------- */
 
 /* A client whose connection to node 2 takes its time. */

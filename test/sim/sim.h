@@ -175,6 +175,7 @@ struct sim_client {
 	/* peek.c */
 	enum sim_answer answer; /* To its last query. */
 	bool drained;
+	uint64_t looked_us; /* When it last read the answer to a query. */
 	struct sim_read reads[SIM_KEYS_MAX][SIM_NODES_MAX]; /* In the order of sim->resources. */
 
 	/* set_nodes.c */
