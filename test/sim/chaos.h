@@ -172,6 +172,8 @@ void chaos_replace_lock(struct chaos_slot *slot);
 
 /* chaos_users.c: from now on, until the end. */
 void chaos_users_start(void);
+/* A user of that client acts, while the client is dealing with a fault. */
+void chaos_act_soon(const struct sim_client *client, struct sim_dice *dice);
 /* It ends, and another takes its place. */
 void chaos_close_client(unsigned client, struct sim_dice *dice);
 /* May the slot use its token, which a former client may have had? */

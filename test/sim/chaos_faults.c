@@ -16,6 +16,16 @@ struct fault {
 /* Those that have a pending event. A schedule may end before it is due. */
 static struct fault *faults;
 
+static struct fault *new_fault(enum chaos_trouble kind, struct sim_client *client, unsigned node,
+			       const struct sim_dice *dice)
+{
+	struct fault *fault = sim_alloc(sizeof *fault);
+
+	*fault = (struct fault){.kind = kind, .node = node, .client = client, .dice = *dice};
+	RLK_LIST_ADD(faults, fault);
+	return fault;
+}
+
 static void free_fault(struct fault *fault)
 {
 	RLK_LIST_REMOVE(fault);
@@ -130,6 +140,18 @@ static void lead(struct sim_client *client, unsigned address, unsigned server)
 	}
 }
 
+/* The address of the other server follows a moment later, so that the two trade places. */
+static void on_trade(void *data)
+{
+	struct fault *fault = data;
+	unsigned server = fault->client->leads_to[fault->node];
+
+	if (!chaos->over) {
+		lead(fault->client, server, fault->node);
+	}
+	free_fault(fault);
+}
+
 void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice *dice)
 {
 	unsigned server = (unsigned)dice_between(dice, 0, sim->node_count - 1);
@@ -138,7 +160,8 @@ void chaos_lead_astray(struct sim_client *client, unsigned node, struct sim_dice
 	    is_long_ago(sim->servers[node].lost_us) && is_long_ago(sim->servers[server].lost_us)) {
 		lead(client, node, server);
 		if (!chaos->over && dice_chance(dice, 40)) {
-			lead(client, server, node);
+			sim_at(sim->now_us + dice_between(dice, 0, 6 * sim->latency_us), on_trade,
+			       new_fault(CHAOS_TWIN, client, node, dice));
 		}
 	}
 }
@@ -333,19 +356,12 @@ static unsigned any_kind(struct sim_dice *dice)
 
 static struct fault *draw_fault(struct sim_dice *dice)
 {
-	unsigned kind = any_kind(dice);
-	struct fault *fault;
+	unsigned kind = any_kind(dice), node = (unsigned)dice_between(dice, 0, sim->node_count - 1);
+	struct sim_client *client = chaos->clients[dice_between(dice, 0, chaos->client_count - 1)];
 
-	if (kind == CHAOS_TROUBLE_KINDS) {
-		return NULL;
-	}
-	fault = sim_alloc(sizeof *fault);
-	fault->kind = (enum chaos_trouble)kind;
-	fault->node = (unsigned)dice_between(dice, 0, sim->node_count - 1);
-	fault->client = chaos->clients[dice_between(dice, 0, chaos->client_count - 1)];
-	fault->dice = *dice;
-	RLK_LIST_ADD(faults, fault);
-	return fault;
+	return kind == CHAOS_TROUBLE_KINDS
+		       ? NULL
+		       : new_fault((enum chaos_trouble)kind, client, node, dice);
 }
 
 /* A group's master may hang or fail like any server. chaos_failovers.c does the rest. */
@@ -381,6 +397,9 @@ static void on_strike(void *data)
 	chaos->struck[fault->kind]++;
 	harm_client(fault);
 	harm_node(fault);
+	if (dice_chance(dice, fault->kind == CHAOS_TWIN ? 70 : 10)) {
+		chaos_act_soon(fault->client, dice);
+	}
 	if (fault->kind == CHAOS_SUSPEND || fault->kind == CHAOS_CLIENT_PAUSE) {
 		least_us = dice_chance(dice, 40) ? chaos->pace_us : 0; /* For a lease to end. */
 	}

@@ -66,7 +66,7 @@ bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working)
 
 uint64_t chaos_aftermath_us(void)
 {
-	/* A connection can delay its commands twice: when it breaks, and when it is closed. */
+	/* See sim_queue_orphan(), which may delay a command more than once. */
 	return 2 * sim->stray_max_us +
 	       (chaos->patient ? 0 : 3000 * (uint64_t)sim->config.max_ttl_ms);
 }

@@ -132,7 +132,7 @@ static unsigned roll_by_habit(enum chaos_habit habit, struct sim_dice *dice)
 		return dice_chance(dice, 50) ? 0 : 58;
 	}
 	if (habit == CHAOS_RENEWS && dice_chance(dice, 70)) {
-		return 40;
+		return dice_chance(dice, 75) ? 40 : 99;
 	}
 	return (unsigned)dice_between(dice, 0, 99);
 }
@@ -215,6 +215,27 @@ static void on_act(void *data)
 	}
 	slot->acts++;
 	chaos_next(actor, slot->acts, chaos_moment_us(&dice), on_act, slot);
+}
+
+static void on_reaction(void *data)
+{
+	struct chaos_slot *slot = data;
+	struct sim_dice dice = dice_for(sim->seed, sim->now_us);
+
+	if (!chaos->over && !chaos->clients[slot->client]->paused) {
+		act(slot, &dice);
+	}
+}
+
+void chaos_act_soon(const struct sim_client *client, struct sim_dice *dice)
+{
+	for (unsigned i = 0; i < chaos->slot_count; i++) {
+		if (chaos->slots[i].lock->client == client) {
+			sim_at(sim->now_us +
+				       dice_between(dice, 0, 3 * sim->latency_us + sim->jitter_us),
+			       on_reaction, &chaos->slots[i]);
+		}
+	}
 }
 
 void chaos_users_start(void)

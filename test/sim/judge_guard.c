@@ -202,9 +202,9 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 	if (!enrolment->enrolled) {
 		return;
 	}
-	if (met->login_us != 0 && (met->born_us != enrolment->born_us ||
-				   sim->servers[conn->server].lost_us >= met->login_us ||
-				   client->astray_us >= met->login_us)) {
+	if ((met->login_us != 0 && (met->born_us != enrolment->born_us ||
+				    sim->servers[conn->server].lost_us >= met->login_us)) ||
+	    client->astray_us > met->login_us) {
 		met->changed_us = sim->now_us;
 	}
 	met->login_us = conn->standing.login_us;

@@ -76,7 +76,9 @@ void sim_queue_orphan(struct sim_queue *queue)
 	queue->last = NULL;
 	while (*end != NULL && dice_chance(&queue->dice, sim->stray_percent)) {
 		queue->last = *end;
-		queue->last->ready_us += late_us;
+		if (queue->last->ready_us <= sim->now_us + sim->stray_max_us) {
+			queue->last->ready_us += late_us;
+		}
 		end = &queue->last->next;
 	}
 	lost.first = *end;

@@ -386,3 +386,22 @@ TEST(a_release_that_outlives_its_node_voids_a_request_that_has_waited_for_the_lo
 	sim_run(11 * S);
 	scene_holding(lock);
 }
+
+TEST(a_new_node_that_cannot_connect_keeps_the_late_release_of_its_predecessor)
+{
+	const uint32_t others = 2 | 4;
+
+	scene_group_new(SIM_SENTINEL, 3, 3);
+	scene_enter();
+	ck_assert(sim_move(alice, others, 0));
+	sim_run(10 * S);
+	sim_cut(alice, 0, 6 * S);
+	(void)sim_released(scene_ours(alice));
+	scene_until(alice->nodes[0].left);
+	ck_assert(sim_move(alice, GROUP | others, 0));
+	(void)sim_released(scene_lock_token(alice, "another", 10000));
+	sim_run(9 * S);
+	ck_assert_uint_eq(alice->nodes[0].debt_count, 1);
+	sim_run(3 * S);
+	ck_assert_uint_eq(alice->nodes[0].debt_count, 0);
+}

@@ -362,6 +362,7 @@ void sim_server_execute(struct sim_server *server, const struct sim_command *com
 
 	*answer = error_of("");
 	server->asked[command->op]++;
+	server->failed_us = error ? sim->now_us : server->failed_us;
 	if (is_for_another(server, command)) {
 		*answer = error_of("CHANGED another server answers here");
 		return;

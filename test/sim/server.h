@@ -155,6 +155,7 @@ struct sim_server {
 	bool counts_no_wakeups; /* As before Redis 7.2. */
 	bool hides_commands;	/* Its statistics count none. */
 	unsigned error_percent; /* Of commands that are answered with an error. */
+	uint64_t failed_us;	/* When it last did so. */
 	unsigned asked[RLK_OP_TRY + 1];
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;

@@ -97,7 +97,7 @@ static void check_pace(void)
 
 	for (const struct sim_lock *lock = sim->locks; lock != NULL; lock = lock->next) {
 		for (unsigned i = 0; lock->core != NULL && i < sim->node_count; i++) {
-			uint64_t repeats = sim->servers[i].error_percent > 0
+			uint64_t repeats = sim->servers[i].failed_us > sim->million_us
 						   ? lock->core->config.ttl_ms / 1000
 						   : 0;
 
