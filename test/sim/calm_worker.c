@@ -23,7 +23,8 @@ static uint64_t draw_duration_us(struct sim_dice *dice)
 static void rest(struct calm_worker *worker)
 {
 	struct sim_dice *dice = &worker->dice;
-	/* A program's own token cannot be used on a node until its release was answered there. */
+	/* Law of late commands: a program's own token cannot be used on a node until its release
+	 * was answered there. */
 	uint64_t from_us = sim->now_us + (worker->config.token_len > 0 ? calm.trip_us : 0);
 
 	set_activity(worker, CALM_RESTS);

@@ -228,8 +228,8 @@ void chaos_lists_start(void);
 uint32_t chaos_lists_peers(unsigned node);
 /* Is a majority of each list left without them? */
 bool chaos_lists_can_do_without(uint32_t nodes);
-/* The nodes that are half of a list, while clients may have no list in common. The assumptions do
- * not allow them to be replaced without a trace: see LIST1 in docs/model/early.pml. */
+/* The nodes that are half of a list, while clients may have no list in common. SIM_STABLE_ADDRESSES
+ * does not allow them to be replaced without a trace: see LIST1 in docs/model/early.pml. */
 uint32_t chaos_lists_irreplaceable(void);
 
 /* chaos_groups.c: a new world with groups; and their servers, once the TTL is drawn. */
@@ -261,8 +261,9 @@ void chaos_recovery_told(struct sim_lock *lock, enum rlk_event news, int status)
 uint64_t chaos_aftermath_us(void);
 /* How far the clocks of the nodes are apart. */
 uint64_t chaos_spread_ms(void);
-/* True if @lock is fenced, and the clocks have drifted so far apart that no token suits a quorum of
- * the nodes in the set @working. An acquire may fail with REDLOCK_ENOQUORUM then. */
+/* Law of fencing windows. True if @lock is fenced, and the clocks have drifted so far apart that no
+ * token suits a quorum of the nodes in the set @working. An acquire may fail with REDLOCK_ENOQUORUM
+ * then. */
 bool chaos_no_fence_fits(const struct sim_lock *lock, uint32_t working);
 /* No client keeps a lock: each waiting client has had its turn soon. */
 void chaos_serve(const char *though);

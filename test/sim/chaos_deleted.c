@@ -1,8 +1,9 @@
 /* chaos_deleted.c - all is well, and the keys of a held lock are deleted, or nodes restart without
  * their data: what is the holder told?
  *
- * Deleted keys let two clients hold the lock, so the judge looks away. But the holder must be told
- * that the lease is lost, if another client can have had it; and must not, if none can. */
+ * Deleted keys break SIM_VISIBLE_LOSS and let two clients hold the lock, so the judge looks away.
+ * But the holder must be told that the lease is lost, if another client can have had it; and must
+ * not, if none can. */
 #include "chaos.h"
 
 static struct deletion {
@@ -133,7 +134,7 @@ void chaos_deleted(void)
 	unsigned i;
 
 	deletion = (struct deletion){.dice = dice_for(sim->seed, 77)};
-	if (sim->config.max_in_flight < 1000 || !cast()) {
+	if (sim->config.max_in_flight < 1000 || !cast()) { /* Law of resources. */
 		return;
 	}
 	sim->forgot = sim->loose = true;

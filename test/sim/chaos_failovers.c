@@ -93,7 +93,7 @@ static void spread_news(struct sim_group *group, struct sim_dice *dice)
 	note_roles(group);
 	for (unsigned i = 0; i < group->machines; i++) {
 		sim_at(sim->now_us + dice_between(dice, 0, most_us), on_news, machine_of(group, i));
-		if (group->kind == SIM_SENTINEL) {
+		if (group->kind == SIM_SENTINEL && sim_assumes(SIM_STEADY_WITNESSES)) {
 			sim_at(sim->now_us + any_time_us(dice), on_demotion, machine_of(group, i));
 		}
 	}
@@ -185,7 +185,7 @@ static void crash(struct sim_group *group, unsigned machine, struct sim_dice *di
 	sim_at(sim->now_us + any_time_us(dice) / 4, on_restart, machine_of(group, machine));
 }
 
-/* All Sentinels restart from a template, which names the first master. */
+/* All Sentinels restart from a template, which names the first master. Nobody has demoted it. */
 static void reset_witnesses(struct sim_group *group)
 {
 	for (unsigned i = 0; i < group->machines; i++) {
@@ -199,7 +199,8 @@ static void strike(struct sim_group *group, struct sim_dice *dice)
 	unsigned machine = (unsigned)dice_between(dice, 0, group->machines - 1);
 	unsigned master = group->views[slot].host, roll = (unsigned)dice_between(dice, 0, 99);
 
-	if (!sim_assumes(SIM_STEADY_WITNESSES) && group->kind == SIM_SENTINEL && roll >= 70) {
+	if (!sim_assumes(SIM_STEADY_WITNESSES) && group->kind == SIM_SENTINEL &&
+	    group->views[0].host != 0) {
 		reset_witnesses(group);
 	} else if (roll < 20) {
 		change_master(group, slot, dice);

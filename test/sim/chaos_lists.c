@@ -224,7 +224,8 @@ void chaos_lists_start(void)
 		}
 	}
 	chaos->end_us = sim->now_us + dice_between(&dice, 2 * chaos->pace_us, 8 * chaos->pace_us);
-	/* Leave time for the last step. The wait for fencing tokens fits only the slow schedules.
+	/* Leave time for the last step. Law of polling: only slow schedules include the wait for
+	 * fencing tokens.
 	 */
 	if (!chaos->patient && !chaos->groups) {
 		chaos->end_us += rlk_us(sim->config.max_ttl_ms - chaos->ttl_ms) +

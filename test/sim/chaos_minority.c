@@ -56,9 +56,9 @@ static void for_each_client(void (*harm)(struct sim_client *client, unsigned nod
 	}
 }
 
-/* A node that forgets its fencing tokens asks for one that is a minute ahead, as far as nodes
- * grant. Those whose clocks are behind grant it when they have caught up: not if it asks anew
- * before. */
+/* Law of fencing windows: a node that forgets its fencing tokens asks for one that is a minute
+ * ahead, as far as nodes grant. Those whose clocks are behind grant it when they have caught up:
+ * not if it asks anew before. */
 static uint64_t pause_us(const struct broken_node *broken)
 {
 	return broken->how == RESTARTS ? 2000 * chaos_spread_ms() : 0;

@@ -366,7 +366,7 @@ void chaos_cast(void)
 	chaos->closes = !chaos->patient && dice_chance(dice, 30);
 	chaos->fenced = dice_chance(dice, 40);
 	chaos->may_change = !chaos->defaults && !chaos->durable && dice_chance(dice, 20);
-	chaos->shared = !chaos->may_change && dice_chance(dice, 40);
+	chaos->shared = !chaos->may_change && dice_chance(dice, 40); /* Law of the API. */
 	/* Few kinds of trouble at a time go deeper than all of them at once. */
 	chaos->trouble = (unsigned)(dice_roll(dice) & dice_roll(dice));
 	if (dice_chance(dice, 20)) {

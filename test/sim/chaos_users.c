@@ -167,7 +167,7 @@ static void act(struct chaos_slot *slot, struct sim_dice *dice)
 		sim_survey(chaos->clients[slot->client], roll == 90 ? NULL : slot->resources[0]);
 	} else if (roll < 96) {
 		sim_peek(chaos->clients[slot->client], slot->resources[0]);
-	} else if (slot->config.token_len > 0 && !slot->config.shared) {
+	} else if (slot->config.token_len > 0 && !slot->config.shared) { /* Law of the API. */
 		adopt(slot, dice);
 	}
 }

@@ -62,7 +62,7 @@ static void check_keys(const struct sim_lock *lock)
 	sim_fail_if(lock->core == NULL ||
 			    atomic_load(&lock->core->valid_until_us) != lock->seen_until_us,
 		    "the judge has missed what became of a lease on %s", lock->resource);
-	if (sim->forgot || sim->loose) {
+	if (sim->forgot || sim->loose) { /* The test breaks an assumption on purpose. */
 		return;
 	}
 	nodes = sim_places_with(lock, lock->basis.servers);
@@ -185,7 +185,7 @@ static void changed(struct sim_lock *lock, uint64_t until_us)
 	check_keys(lock);
 }
 
-/* Until when it believes to have the lease. */
+/* Until when it believes to have the lease. Law of the API: one that was passed on is over. */
 static uint64_t believes_us(const struct sim_lock *lock)
 {
 	return lock->handed_over ? 0 : atomic_load(&lock->core->valid_until_us);
@@ -257,7 +257,7 @@ void sim_judge_keys(const char *name, size_t name_len)
 	}
 }
 
-/* The alarm has had its time to end the lease. */
+/* The alarm has had its time to end the lease, unless the Law of pauses applies. */
 void sim_judge_ends(void)
 {
 	const struct sim_lease *lease;
@@ -275,6 +275,7 @@ void sim_judge_ends(void)
 				sim->watch_us = lease->until_us + 1 < sim->watch_us
 							? lease->until_us + 1
 							: sim->watch_us;
+
 			} else if (!client->paused &&
 				   client->resumed_us + LAZY_US < lease->lock->seen_until_us) {
 				sim_fail("client %u does not notice the end of its lease on %s",
@@ -308,7 +309,8 @@ static void check_in_time(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
 
-	/* A holding that may only last for a moment can be over when it is won. */
+	/* Law of pauses. Also, a holding that may only last for a moment can be over when it is
+	 * won. */
 	sim_fail_if(sim_client_now(client) > lock->last_until_us &&
 			    rlk_later(lock->last_seen_us, 3000) < lock->last_until_us &&
 			    rlk_later(client->resumed_us, 3000) < lock->last_until_us,

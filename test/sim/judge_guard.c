@@ -142,13 +142,17 @@ void sim_guard_rechecked(struct sim_conn *conn)
 
 /* ---- No longer ------------------------------------------------------------------------------- */
 
+static bool is_detour(const struct sim_client *client, unsigned node, unsigned server)
+{
+	return sim->servers[server].group == NULL && server != client->route[node];
+}
+
 bool sim_was_astray(const struct sim_client *client, uint64_t since_us)
 {
 	for (unsigned i = 0; i < client->cluster.node_count; i++) {
 		const struct sim_acquaintance *met = &client->links[i].met;
 
-		if (met->login_us != 0 && met->server < SIM_NODES_MAX &&
-		    met->server != client->route[i]) {
+		if (met->login_us != 0 && is_detour(client, i, met->server)) {
 			return true;
 		}
 	}
@@ -197,8 +201,10 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 {
 	struct sim_client *client = conn->client;
 	struct sim_acquaintance *met = &client->links[conn->node].met;
-	bool was_astray = sim_was_astray(client, RLK_NEVER);
 
+	if (sim_was_astray(client, RLK_NEVER) || is_detour(client, conn->node, conn->server)) {
+		client->astray_us = sim->now_us;
+	}
 	if (!enrolment->enrolled) {
 		return;
 	}
@@ -210,9 +216,6 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 	met->login_us = conn->standing.login_us;
 	met->server = conn->server;
 	met->born_us = enrolment->born_us;
-	if (was_astray || sim_was_astray(client, RLK_NEVER)) {
-		client->astray_us = sim->now_us;
-	}
 	check_long_enough(conn);
 	if (sim_conn_by_group(conn) == conn) { /* Else it may have the guard of that connection. */
 		check_short_enough(conn, enrolment);

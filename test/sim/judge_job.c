@@ -38,15 +38,17 @@ static bool protects(struct sim_contender *contender)
 {
 	const struct sim_client *client = contender->lock->client;
 
-	/* A client that has just been resumed may not have been told of the loss yet. */
+	/* Law of pauses: a client that has just been resumed may not have been told of the loss
+	 * yet. */
 	if (client->killed || client->paused || has_expired(contender->lock)) {
 		sim_judge_cut_short(contender);
 	}
-	/* Closing a client releases its locks. */
+	/* Law of the API: closing a client releases its locks. */
 	return sim->now_us < contender->protects_until_us && !client->closing;
 }
 
-/* Long enough for two looks that are a node timeout apart, however slow each of them is? */
+/* Laws of silence, pauses and one vote. Long enough for two looks that are a node timeout apart,
+ * however slow each of them is? */
 static bool has_waited_behind_a_run(const struct sim_contender *contender)
 {
 	const struct sim_client *client = contender->lock->client;
@@ -96,8 +98,8 @@ static bool is_key_of(const struct sim_contender *runner, const struct rlk_answe
 	       memcmp(attempt->token, answer->text, answer->text_len) == 0;
 }
 
-/* A look that began before the lease may have read the other nodes before they had its keys, and
- * then shows no more than a failed attempt would. */
+/* Law of silence: a look that began before the lease may have read the other nodes before they had
+ * its keys, and then shows no more than a failed attempt would. */
 static bool predates_lease(const struct sim_client *client, const struct rlk_request *request,
 			   const struct sim_contender *runner)
 {

@@ -35,6 +35,7 @@ void sim_rules_turn(const struct sim_client *client)
 	uint64_t now_us = sim_client_now(client);
 
 	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
+		/* Law of pauses. */
 		sim_fail_if(lock->pending[RLK_ACQUIRED] > 0 && now_us > lock->rules.told_by_us &&
 				    now_us > client->resumed_us + 20000,
 			    "client %u waits for %s for longer than it wanted to", client->index,
@@ -163,7 +164,8 @@ void sim_rules_let_go(struct sim_lock *lock)
 void sim_rules_ended(const struct sim_lock *lock)
 {
 	const struct sim_client *client = lock->client;
-	/* An address that leads to another server looks like a node whose keys were deleted. */
+	/* Law of loss: an address that leads to another server looks like a node whose keys were
+	 * deleted. */
 	bool is_lost = (sim->forgot || sim_was_astray(client, lock->leases[0].since_us -
 								      lock->leases[0].ttl_us)) &&
 		       lock->core->reason == REDLOCK_ELOST;
@@ -217,6 +219,7 @@ void sim_rules_told(struct sim_lock *lock, enum rlk_event news, int status)
 	    lock->rules.warned_of_us == until_us) {
 		return;
 	}
+	/* Law of pauses. */
 	warn_us = rlk_until(until_us, rlk_us(lock->core->config.at_risk_ms) + RLK_EARLY_US);
 	sim_fail_if(lock->core->config.at_risk_ms != 0 &&
 			    rlk_later(lock->last_seen_us, 3000) < warn_us &&

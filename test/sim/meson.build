@@ -51,13 +51,18 @@ test('groups', test_sim_chaos,
   suite: 'sim',
   timeout: 180)
 
-# Schedules that reach a documented limit, which the checks must accept. They are too rare for the
-# runs above. A change in how schedules are generated can make these seeds ordinary ones.
-foreach limit, seed : {
-  'clocks too far apart for fencing': '694682953',
-  'a machine cut off during a job': '695263221',
+# Each assumption is needed: without it, the judge finds that a lease is not exclusive.
+check_lifted = find_program('check_lifted.sh')
+foreach assumption, args : {
+  'clocks': ['with its key on', '--seeds', '50'],
+  'data': ['promised .* to another', '--seeds', '100'],
+  'addresses': ['a server that was replaced', '--seeds', '1000'],
+  'agreement': ['both hold', '--seeds', '400'],
+  'witnesses': ['both hold|continues a term', '--seeds', '1000', '--groups'],
 }
-  test(limit, test_sim_chaos, args: ['--seed', seed, '--seeds', '1'], suite: 'sim', timeout: 180)
+  test('lifted ' + assumption, check_lifted, args: [test_sim_chaos, args, '--lift', assumption],
+    suite: 'sim',
+    timeout: 180)
 endforeach
 
 # This is not a scene, because mutants run the scenes without invariants: see mutant_builder.py.

@@ -68,7 +68,10 @@ class Lab:
         violation = re.search(r"VIOLATION in seed (\d+) at .*? ms: (.*)", text)
         if violation is None:
             sys.exit(f"{room}: cannot be read: {text}")
-        return int(violation.group(1)) - self.seed + 1, violation.group(2)
+        seed = violation.group(1)
+        if run(self.builder.build / CHAOS, "--as-it-is", "--seed", seed, "--seeds", "1", *kind):
+            sys.exit(f"seed {seed} fails where nothing is broken: {violation.group(2)}")
+        return int(seed) - self.seed + 1, violation.group(2)
 
     def try_out(self, mutant):
         start, name, scenes = time.monotonic(), mutant.name, 0
@@ -118,9 +121,8 @@ def main():
     args = arguments()
     mutants = choose(args.name)
     lab = Lab(args)
-    took, found = lab.by_chaos(args.build, min(args.n, QUICK))
-    if took is not None or lab.by_scenes(args.build):
-        sys.exit(f"found where nothing is broken: {found}")
+    if lab.by_scenes(args.build):
+        sys.exit("a scene fails where nothing is broken")
     print(f"{'schedules':>9} {'scenes':>6} {'s':>5}  rule: how it is broken; what was found")
     caught, missed = {}, []
     with concurrent.futures.ThreadPoolExecutor(args.j) as pool:

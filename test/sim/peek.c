@@ -1,7 +1,7 @@
 /* peek.c - a program asks who has a lock, or drains its client; the judge checks the answer.
  *
  *   1. A query is answered once, and never says "free" of a lease that was valid throughout,
- *      unless it takes longer than that lease's TTL: see holder.c.
+ *      unless it takes longer than that lease's TTL: see holder.c, and the Law of silence.
  *   2. When a drain is over, the client holds no lock, and gets none afterwards. */
 #include <stdlib.h>
 
@@ -20,7 +20,7 @@ static void check_free(const struct question *question)
 {
 	const struct sim_lease *lease;
 
-	if (sim->forgot || sim->loose || sim_was_astray(question->client, question->asked_us)) {
+	if (sim->forgot || sim->loose) {
 		return;
 	}
 	for (lease = question->about->leases; lease != NULL; lease = lease->next) {

@@ -91,8 +91,10 @@ DETAILS
 		;;
 	sim)
 		cat <<'DETAILS'
-./dev sim [--calm | --groups] [--seeds N] [--seed FIRST] [--jobs J] [--trace]
-Without --seed, each run uses different schedules. A failing schedule is shortened and printed.
+./dev sim [--calm | --groups] [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--stop] [--lift NAME]
+Without --seed, each run uses different schedules. Violations are counted by kind, and the first
+failing schedule is shortened and printed. With --stop, the run ends there.
+With --lift, schedules break one assumption: clocks, data, addresses, agreement or witnesses.
 With --calm, a majority of the servers stays healthy, and no job may be disturbed.
 With --groups, the nodes include Sentinel groups and Clusters, which fail over.
 DETAILS
