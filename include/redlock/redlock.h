@@ -137,13 +137,13 @@ extern "C" {
 /* ---- libredlock(3): distributed locks on independent Redis or Valkey servers ----------------- */
 
 /* The version of this header, as a string. */
-#define REDLOCK_VERSION "0.3.0"
+#define REDLOCK_VERSION "0.4.0"
 
 /* The major version number. */
 #define REDLOCK_VERSION_MAJOR 0
 
 /* The minor version number. */
-#define REDLOCK_VERSION_MINOR 3
+#define REDLOCK_VERSION_MINOR 4
 
 /* The patch version number. */
 #define REDLOCK_VERSION_PATCH 0

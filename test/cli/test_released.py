@@ -48,8 +48,8 @@ RELEASES = {
     for room in sorted(pathlib.Path(os.environ["REDLOCK_RELEASES"]).iterdir())
 }
 FIRST = RELEASES["0.1.0"]
-# Only the test of fenced repairs uses this release. Its holders outbid a loser's higher token.
-OUTBIDDING = RELEASES.pop("0.3.0")
+# Its holders outbid a loser's higher token.
+OUTBIDDING = RELEASES["0.3.0"]
 CURRENT = Version(
     pathlib.Path(__file__).resolve().parents[2],
     pathlib.Path(os.environ["REDLOCK_BUILT"]).parents[1],
