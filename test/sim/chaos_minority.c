@@ -228,6 +228,19 @@ static uint32_t working_nodes(void)
 	return nodes;
 }
 
+/* Law of loss: a server that has taken over behind an idle connection is yet to begin its guard. */
+static uint64_t unseen_guard_ms(const struct sim_client *client)
+{
+	for (unsigned i = 0; sim->config.may_change && i < client->cluster.node_count; i++) {
+		const struct sim_conn *conn = client->links[i].conn;
+
+		if (conn != NULL && conn->run != sim->servers[conn->server].runs) {
+			return (uint64_t)sim->config.max_ttl_ms * 5 / 4;
+		}
+	}
+	return 0;
+}
+
 static void acquire_each(void)
 {
 	unsigned i;
@@ -239,7 +252,8 @@ static void acquire_each(void)
 		    lock->core->state != RLK_IDLE) {
 			continue;
 		}
-		status = sim_acquired(lock, SOON_MS + 2 * chaos_spread_ms());
+		status = sim_acquired(lock, SOON_MS + unseen_guard_ms(lock->client) +
+						    2 * chaos_spread_ms());
 		if (status == REDLOCK_ENOQUORUM && chaos_no_fence_fits(lock, working_nodes())) {
 			continue;
 		}

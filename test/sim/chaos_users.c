@@ -232,7 +232,7 @@ void chaos_act_soon(const struct sim_client *client, struct sim_dice *dice)
 	for (unsigned i = 0; i < chaos->slot_count; i++) {
 		if (chaos->slots[i].lock->client == client) {
 			sim_at(sim->now_us +
-				       dice_between(dice, 0, 3 * sim->latency_us + sim->jitter_us),
+				       dice_between(dice, 1, 3 * sim->latency_us + sim->jitter_us),
 			       on_reaction, &chaos->slots[i]);
 		}
 	}
