@@ -121,7 +121,10 @@ def reply_bytes(text):
 
 def read_command(stream):
     """One command as a list of words, or None at the end."""
-    head = stream.readline()
+    try:
+        head = stream.readline()
+    except ConnectionResetError:  # How a connection ends that has carried a supplied token.
+        return None
     if not head:
         return None
     words = []
