@@ -74,7 +74,7 @@ uint32_t sim_places_of(const struct sim_server *server)
 	if (server->group == NULL) {
 		return UINT32_C(1) << server->index;
 	}
-	for (unsigned i = 0; i < sim->node_count; i++) {
+	for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
 		const struct sim_place_use *place = &sim->places[i];
 
 		places |= (uint32_t)(place->group == server->group && place->slot == server->slot &&
