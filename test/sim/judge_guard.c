@@ -142,17 +142,10 @@ void sim_guard_rechecked(struct sim_conn *conn)
 
 /* ---- No longer ------------------------------------------------------------------------------- */
 
-static bool is_detour(const struct sim_client *client, unsigned node, unsigned server)
-{
-	return sim->servers[server].group == NULL && server != client->route[node];
-}
-
 bool sim_was_astray(const struct sim_client *client, uint64_t since_us)
 {
 	for (unsigned i = 0; i < client->cluster.node_count; i++) {
-		const struct sim_acquaintance *met = &client->links[i].met;
-
-		if (met->login_us != 0 && is_detour(client, i, met->server)) {
+		if (client->links[i].met.is_detour) {
 			return true;
 		}
 	}
@@ -201,10 +194,13 @@ void sim_guard_logged_in(const struct sim_conn *conn, const struct rlk_enrolment
 {
 	struct sim_client *client = conn->client;
 	struct sim_acquaintance *met = &client->links[conn->node].met;
+	bool is_detour = sim->servers[conn->server].group == NULL &&
+			 conn->server != client->route[conn->node];
 
-	if (sim_was_astray(client, RLK_NEVER) || is_detour(client, conn->node, conn->server)) {
+	if (is_detour || sim_was_astray(client, RLK_NEVER)) {
 		client->astray_us = sim->now_us;
 	}
+	met->is_detour = is_detour;
 	if (!enrolment->enrolled) {
 		return;
 	}

@@ -20,6 +20,8 @@ struct sim_standing {
 struct sim_acquaintance {
 	uint64_t login_us; /* 0: there was none. */
 	unsigned server;
+	bool is_detour; /* The last login, which may have found a replica, reached another address's
+			   server. */
 	uint64_t born_us;
 	uint64_t changed_us; /* When it last found another server, or other data. */
 };

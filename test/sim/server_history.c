@@ -22,7 +22,9 @@ void sim_statistics_begin(struct sim_server *server, uint64_t ago_us)
 static struct rlk_history gather(const struct sim_server *server, uint64_t now_us)
 {
 	const struct sim_statistics *counted = &server->statistics;
-	uint64_t ran_us = sim->now_us - counted->since_us;
+	/* Its timer runs at the rate of its clock, but is not set with it. */
+	uint64_t ran_us =
+		sim_clock_read(&server->clock) - sim_clock_at(&server->clock, counted->since_us);
 	uint64_t cpu_us = START_CPU_US + ran_us * CPU_PER_MILLE / 1000;
 
 	return (struct rlk_history){
