@@ -38,13 +38,9 @@ bool rlk_reuse_leads_to(const struct rlk_node *node, const struct rlk_claim *deb
 	return server.process == debt->to.process || server.data == debt->to.data;
 }
 
-/* The attempt's time is that of its last broken connection, which may be another node's. */
 static bool is_late(const struct rlk_node *node, const struct rlk_claim *debt)
 {
-	uint64_t until_us = rlk_attempt_of(node, debt)->late_until_us;
-
-	return debt->late &&
-	       rlk_now(node->cluster) < (debt->dies_us < until_us ? debt->dies_us : until_us);
+	return debt->late_until_us != 0 && rlk_now(node->cluster) < debt->late_until_us;
 }
 
 bool rlk_reuse_may_arrive(const struct rlk_node *node, const struct rlk_claim *debt)
@@ -57,7 +53,7 @@ void rlk_reuse_owe(const struct rlk_node *node, struct rlk_claim *debt)
 	struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
 
 	debt->to = addressee_of(node);
-	debt->late = debt->canceled = false;
+	debt->canceled = false;
 	if (attempt->at == NULL) {
 		RLK_LIST_ADD(node->cluster->released, attempt);
 	}
@@ -67,9 +63,9 @@ void rlk_reuse_broken(const struct rlk_node *node, struct rlk_claim *debt)
 {
 	struct rlk_attempt *attempt = rlk_attempt_of(node, debt);
 
-	debt->late = debt->stray = true;
+	debt->stray = true;
 	debt->dies_us = RLK_NEVER;
-	attempt->late_until_us =
+	debt->late_until_us =
 		rlk_later(rlk_now(node->cluster),
 			  rlk_key_life_us(attempt->longest_ms, node->cluster->config.drift_ppm));
 }
