@@ -256,6 +256,8 @@ def test_the_go_job_runs_only_if_the_released_command_does_not_hold_it(
     release: Version, urls: list[str]
 ) -> None:
     command = prepare("go/examples/once/main.go", rebuilt(release))
+    if release != RELEASES["0.2.0"]:
+        command.append("-head-start=0s")  # By default, it waits for a minute.
     holder = hold(release.command, "nightly")
     skipped = Program(*command).wait()
     assert (skipped.code, skipped.out) == (0, "")
