@@ -21862,7 +21862,7 @@ func (m *Module) _rlk_attempt_new(v0, v1, v2, v3, v4 int32) int32 {
 	var v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+68))
-	v5 = t0<<5 + i32(112)
+	v5 = t0*i32(40) + i32(104)
 	t2 := v5
 	p1 := i32(33)
 	if uint32(v4) > uint32(i32(32)) {
@@ -21895,7 +21895,7 @@ l1:
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
 		store32(mem, uint32(v7), uint32(i32(71120)))
-		store32(mem, uint64(uint32(v7))+104, uint32(v7+v5))
+		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
 		t9 := int32(load32(mem, uint32(v0+i32(92))))
@@ -21913,7 +21913,7 @@ l1:
 		mem[uint64(uint32(v7))+36] = byte(v4)
 		t11 := int32(mem[uint64(uint32(v7))+37])
 		mem[uint64(uint32(v7))+37] = byte(t11 | i32(1))
-		t12 := int32(load32(mem, uint64(uint32(v7))+104))
+		t12 := int32(load32(mem, uint64(uint32(v7))+96))
 		memory_copy(mem, uint32(t12), uint32(v3), uint32(v4))
 	}
 l2:
@@ -21924,7 +21924,7 @@ func (m *Module) _rlk_attempt_ask(v0, v1, v2, v3 int32, v4 int64) int32 {
 	v5 = i32(12)
 	mem := m.memory
 	{
-		v6 = v0 + v1<<5 + i32(134)
+		v6 = v0 + v1*i32(40) + i32(126)
 		t0 := int32(load16(mem, uint32(v6)))
 		if t0 == i32(0xffff) {
 			goto l0
@@ -21947,11 +21947,11 @@ func (m *Module) _rlk_attempt_ask(v0, v1, v2, v3 int32, v4 int64) int32 {
 				t5 := m._rlk_reuse_begin(v0, v1)
 				mem = m.memory
 				v7 = t5
-				v8 = v0 + v1<<5 + i32(133)
+				v8 = v0 + v1*i32(40) + i32(125)
 				t6 := int32(mem[uint32(v8)])
 				t8 := v8
-				t9 := t6 & i32(251)
-				p7 := i32(4)
+				t9 := t6 & i32(253)
+				p7 := i32(2)
 				if v7 != 0 {
 					p7 = i32(0)
 				}
@@ -21965,13 +21965,13 @@ func (m *Module) _rlk_attempt_ask(v0, v1, v2, v3 int32, v4 int64) int32 {
 			t10 := m._rlk_reuse_excludes(v0, v1)
 			mem = m.memory
 			v7 = t10
-			v8 = v0 + v1<<5 + i32(133)
+			v8 = v0 + v1*i32(40) + i32(125)
 			t11 := int32(mem[uint32(v8)])
 			t13 := v8
-			t14 := t11 & i32(251)
+			t14 := t11 & i32(253)
 			p12 := i32(0)
 			if v7 != 0 {
-				p12 = i32(4)
+				p12 = i32(2)
 			}
 			mem[uint32(t13)] = byte(t14 | p12)
 			if v7 != 0 {
@@ -21998,7 +21998,7 @@ func (m *Module) _rlk_attempt_ask(v0, v1, v2, v3 int32, v4 int64) int32 {
 		if i32_shl(i32(1), v2)&i32(37) == 0 {
 			goto l0
 		}
-		mem[uint32(v0+v1<<5+i32(128))] = byte(i32(1))
+		mem[uint32(v0+v1*i32(40)+i32(120))] = byte(i32(1))
 	}
 l0:
 	return v5
@@ -22023,7 +22023,7 @@ func (m *Module) _rlk_attempt_release(v0, v1, v2 int32, v3 int64) int32 {
 		v6 = t4
 		t5 := int32(load32(mem, uint64(uint32(v0))+32))
 		store32(mem, uint64(uint32(v0))+32, uint32(t5-v6))
-		v7 = v0 + v1<<5 + i32(134)
+		v7 = v0 + v1*i32(40) + i32(126)
 		t6 := int32(load16(mem, uint32(v7)))
 		store16(mem, uint32(v7), uint16(t6-v6))
 		t7 := int32(mem[uint64(uint32(v4))+15])
@@ -22034,12 +22034,12 @@ func (m *Module) _rlk_attempt_release(v0, v1, v2 int32, v3 int64) int32 {
 		if t8 != 0 {
 			goto l0
 		}
-		mem[uint32(v0+v1<<5+i32(128))] = byte(i32(0))
+		mem[uint32(v0+v1*i32(40)+i32(120))] = byte(i32(0))
 	}
 l0:
 	{
-		v6 = v0 + v1<<5
-		t9 := int32(mem[uint32(v6+i32(129))])
+		v6 = v0 + v1*i32(40)
+		t9 := int32(mem[uint32(v6+i32(121))])
 		if t9 != 0 {
 			m.___assert_fail(i32(44922), i32(46594), i32(394), i32(37840))
 			panic("unreachable")
@@ -22049,7 +22049,7 @@ l0:
 		v7 = t11
 		{
 			{
-				t12 := int32(mem[uint32(v6+i32(128))])
+				t12 := int32(mem[uint32(v6+i32(120))])
 				if t12 != 0 {
 					goto l2
 				}
@@ -22068,7 +22068,7 @@ l0:
 		l2:
 			t15 := int32(load32(mem, uint64(uint32(v0))+32))
 			store32(mem, uint64(uint32(v0))+32, uint32(t15+i32(1)))
-			t16 := m._owe(v7+v5, v6+i32(112), v2, v3)
+			t16 := m._owe(v7+v5, v6+i32(104), v2, v3)
 			p17 := i32(9)
 			if t16 != 0 {
 				p17 = i32(0)
@@ -22081,8 +22081,8 @@ l0:
 	}
 }
 func (m *Module) _owe(v0, v1, v2 int32, v3 int64) int32 {
-	var v4, v5 int32
-	var v6, v7 int64
+	var v4, v5, v6 int32
+	var v7, v8 int64
 	mem := m.memory
 	store64(mem, uint64(uint32(v1))+8, uint64(i64(-1)))
 	mem[uint64(uint32(v1))+19] = byte(i32(0))
@@ -22102,7 +22102,7 @@ l0:
 	store32(mem, uint64(uint32(v0))+96, uint32(t2+i32(1)))
 	{
 		t3 := int32(load32(mem, uint64(uint32(v0))+4))
-		t4 := int32(mem[uint32(v1-t3<<5+i32(-75))])
+		t4 := int32(mem[uint32(v1+(i32(0)-t3)*i32(40)+i32(-67))])
 		if t4&i32(1) == 0 {
 			goto l1
 		}
@@ -22129,38 +22129,38 @@ l1:
 			if i32_shr_u(t8, t9)&i32(1) == 0 {
 				goto l2
 			}
+			v4 = i32(0)
 			t10 := int32(load32(mem, uint64(uint32(v0))+4))
 			t11 := v1
-			v4 = t10
-			v5 = t11 - v4<<5
-			t12 := int32(load32(mem, uint32(v5+i32(-40))))
-			t13 := int32(load32(mem, uint32(v5+i32(-44))))
-			if i32_shr_u(t12|t13, v4)&i32(1) != 0 {
+			v5 = t10
+			v6 = t11 + (i32(0)-v5)*i32(40)
+			t12 := int32(load32(mem, uint32(v6+i32(-32))))
+			t13 := int32(load32(mem, uint32(v6+i32(-36))))
+			if i32_shr_u(t12|t13, v5)&i32(1) != 0 {
 				goto l2
 			}
-			v4 = i32(0)
 			t14 := int64(load64(mem, uint64(uint32(v0))+104))
 			if t14 != i64(-1) {
 				goto l3
 			}
 			t15 := int64(load64(mem, uint64(uint32(v0))+112))
 			t16 := v0
-			v6 = t15
-			p17 := v6
-			if v6 == 0 {
+			v7 = t15
+			p17 := v7
+			if v7 == 0 {
 				p17 = i64(20000)
 			}
-			v6 = p17
-			v7 = v6 << 1
+			v7 = p17
+			v8 = v7 << 1
 			p18 := i64(1000000)
-			if uint64(v7) < uint64(i64(1000000)) {
-				p18 = v7
+			if uint64(v8) < uint64(i64(1000000)) {
+				p18 = v8
 			}
 			store64(mem, uint64(uint32(t16))+112, uint64(p18))
 			t19 := v0
-			v6 = v3 + v6
-			p20 := v6
-			if uint64(v6) < uint64(v3) {
+			v7 = v3 + v7
+			p20 := v7
+			if uint64(v7) < uint64(v3) {
 				p20 = i64(-1)
 			}
 			v3 = p20
@@ -22175,14 +22175,14 @@ l1:
 		if t21 != 0 {
 			goto l3
 		}
+		v4 = i32(0)
 		{
 			t22 := int32(load32(mem, uint64(uint32(v0))+4))
-			t23 := m._rlk_node_ask(v0, v1-t22<<5+i32(-112), i32(4), v2, v3)
+			t23 := m._rlk_node_ask(v0, v1+(i32(0)-t22)*i32(40)+i32(-104), i32(4), v2, v3)
 			mem = m.memory
 			if t23 == 0 {
 				goto l4
 			}
-			v4 = i32(0)
 			t24 := int32(load32(mem, uint64(uint32(v0))+8))
 			if t24 != i32(2) {
 				goto l3
@@ -22193,22 +22193,22 @@ l1:
 			}
 			t26 := int64(load64(mem, uint64(uint32(v0))+112))
 			t27 := v0
-			v6 = t26
-			p28 := v6
-			if v6 == 0 {
+			v7 = t26
+			p28 := v7
+			if v7 == 0 {
 				p28 = i64(20000)
 			}
-			v6 = p28
-			v7 = v6 << 1
+			v7 = p28
+			v8 = v7 << 1
 			p29 := i64(1000000)
-			if uint64(v7) < uint64(i64(1000000)) {
-				p29 = v7
+			if uint64(v8) < uint64(i64(1000000)) {
+				p29 = v8
 			}
 			store64(mem, uint64(uint32(t27))+112, uint64(p29))
 			t30 := v0
-			v6 = v3 + v6
-			p31 := v6
-			if uint64(v6) < uint64(v3) {
+			v7 = v3 + v7
+			p31 := v7
+			if uint64(v7) < uint64(v3) {
 				p31 = i64(-1)
 			}
 			v3 = p31
@@ -22237,7 +22237,7 @@ func (m *Module) _rlk_attempt_pass(v0, v1, v2 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		v5 = v0 + i32(128)
+		v5 = v0 + i32(120)
 		v6 = i32(0)
 		v7 = i32(0)
 	l2:
@@ -22269,7 +22269,7 @@ func (m *Module) _rlk_attempt_pass(v0, v1, v2 int32) {
 			}
 		l1:
 			v6 = v6 + i32(1656)
-			v5 = v5 + i32(32)
+			v5 = v5 + i32(40)
 			v7 = v7 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
 			t11 := v7
@@ -22299,7 +22299,7 @@ func (m *Module) _rlk_attempt_detach(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		v3 = v0 + i32(128)
+		v3 = v0 + i32(120)
 		v4 = i32(0)
 		v5 = i32(0)
 	l2:
@@ -22331,7 +22331,7 @@ func (m *Module) _rlk_attempt_detach(v0 int32) {
 			}
 		l1:
 			v4 = v4 + i32(1656)
-			v3 = v3 + i32(32)
+			v3 = v3 + i32(40)
 			v5 = v5 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
 			t11 := v5
@@ -22359,7 +22359,7 @@ func (m *Module) _rlk_attempt_leave(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		v3 = v0 + i32(128)
+		v3 = v0 + i32(120)
 		v4 = i32(0)
 		v5 = i32(0)
 	l2:
@@ -22391,7 +22391,7 @@ func (m *Module) _rlk_attempt_leave(v0 int32) {
 			}
 		l1:
 			v4 = v4 + i32(1656)
-			v3 = v3 + i32(32)
+			v3 = v3 + i32(40)
 			v5 = v5 + i32(1)
 			t10 := int32(load32(mem, uint64(uint32(v0))+40))
 			t11 := v5
@@ -22437,7 +22437,7 @@ l0:
 			t19 := int32(load32(mem, uint64(uint32(v0))+52))
 			m._rlk_name_drop(v2, t19)
 			mem = m.memory
-			t20 := int32(load32(mem, uint64(uint32(v0))+104))
+			t20 := int32(load32(mem, uint64(uint32(v0))+96))
 			t21 := int32(mem[uint64(uint32(v0))+36])
 			memory_zero(mem, uint32(t20), uint32(t21))
 			{
@@ -22493,7 +22493,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 			if t9 == 0 {
 				goto l0
 			}
-			v2 = v0 + i32(134)
+			v2 = v0 + i32(126)
 			v6 = i32(0)
 			v7 = i32(0)
 		l4:
@@ -22542,7 +22542,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 				}
 			l2:
 				v6 = v6 + i32(1656)
-				v2 = v2 + i32(32)
+				v2 = v2 + i32(40)
 				v7 = v7 + i32(1)
 				t23 := int32(load32(mem, uint64(uint32(v0))+40))
 				t24 := v7
@@ -22587,7 +22587,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 			t32 := int32(load32(mem, uint64(uint32(v0))+52))
 			m._rlk_name_drop(v4, t32)
 			mem = m.memory
-			t33 := int32(load32(mem, uint64(uint32(v0))+104))
+			t33 := int32(load32(mem, uint64(uint32(v0))+96))
 			t34 := int32(mem[uint64(uint32(v0))+36])
 			memory_zero(mem, uint32(t33), uint32(t34))
 			{
@@ -22635,7 +22635,7 @@ func (m *Module) _rlk_debts_broken(v0 int32) {
 					goto l1
 				}
 				t3 := int32(load32(mem, uint64(uint32(v0))+4))
-				t4 := int32(mem[uint32(v1-t3<<5+i32(-75))])
+				t4 := int32(mem[uint32(v1+(i32(0)-t3)*i32(40)+i32(-67))])
 				if t4&i32(1) == 0 {
 					goto l1
 				}
@@ -22672,7 +22672,7 @@ func (m *Module) _rlk_debts_unanswered(v0 int32) int32 {
 					}
 					v3 = i32(0)
 					t2 := int32(mem[uint64(uint32(v1))+21])
-					if t2&i32(2) != 0 {
+					if t2&i32(1) != 0 {
 						goto l1
 					}
 					{
@@ -22693,7 +22693,7 @@ func (m *Module) _rlk_debts_unanswered(v0 int32) int32 {
 						goto l1
 					}
 					t6 := int32(load32(mem, uint64(uint32(v0))+4))
-					t7 := int32(mem[uint32(v1-t6<<5+i32(-75))])
+					t7 := int32(mem[uint32(v1+(i32(0)-t6)*i32(40)+i32(-67))])
 					v3 = t7 & i32(1)
 				}
 			l1:
@@ -22729,7 +22729,7 @@ func (m *Module) _rlk_debts_up(v0 int32, v1 int64) {
 					goto l1
 				}
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
-				t3 := int64(load32(mem, uint32(v2-t2<<5+i32(-64))))
+				t3 := int64(load32(mem, uint32(v2+(i32(0)-t2)*i32(40)+i32(-56))))
 				t4 := v2
 				v3 = t3
 				t5 := int32(load32(mem, uint32(v0)))
@@ -22745,7 +22745,7 @@ func (m *Module) _rlk_debts_up(v0 int32, v1 int64) {
 		l1:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+4))
-				t10 := int32(mem[uint32(v2-t9<<5+i32(-75))])
+				t10 := int32(mem[uint32(v2+(i32(0)-t9)*i32(40)+i32(-67))])
 				if t10&i32(1) == 0 {
 					goto l2
 				}
@@ -22810,11 +22810,11 @@ l0:
 						v6 = t23 ^ i32(1)
 					}
 				l8:
-					v4 = v5 + v4<<5 + i32(133)
+					v4 = v5 + v4*i32(40) + i32(125)
 					t24 := int32(mem[uint32(v4)])
 					t26 := v4
-					t27 := t24 & i32(251)
-					p25 := i32(4)
+					t27 := t24 & i32(253)
+					p25 := i32(2)
 					if v6 != 0 {
 						p25 = i32(0)
 					}
@@ -22830,9 +22830,9 @@ l0:
 					goto l5
 				}
 				t29 := int32(load32(mem, uint64(uint32(v0))+4))
-				v4 = v5 + i32(112) + t29<<5
+				v4 = v5 + i32(104) + t29*i32(40)
 				t30 := int32(mem[uint64(uint32(v4))+21])
-				if t30&i32(2) == 0 {
+				if t30&i32(1) == 0 {
 					goto l5
 				}
 				mem[uint64(uint32(v4))+18] = byte(i32(0))
@@ -22869,7 +22869,7 @@ func (m *Module) _rlk_debts_sweep(v0 int32, v1 int64) {
 					{
 						t2 := int32(mem[uint64(uint32(v3))+21])
 						v4 = t2
-						if v4&i32(2) == 0 {
+						if v4&i32(1) == 0 {
 							goto l1
 						}
 						t3 := m._rlk_reuse_may_arrive(v0, v3)
@@ -22910,7 +22910,7 @@ func (m *Module) _rlk_debts_sweep(v0 int32, v1 int64) {
 					}
 				l1:
 					{
-						if v4&i32(2) != 0 {
+						if v4&i32(1) != 0 {
 							goto l3
 						}
 						t5 := int64(load64(mem, uint64(uint32(v3))+8))
@@ -22934,7 +22934,7 @@ func (m *Module) _rlk_debts_sweep(v0 int32, v1 int64) {
 				}
 				{
 					t15 := int32(load32(mem, uint64(uint32(v0))+4))
-					t16 := m._rlk_node_ask(v0, v3-t15<<5+i32(-112), i32(4), i32(0), v1)
+					t16 := m._rlk_node_ask(v0, v3+(i32(0)-t15)*i32(40)+i32(-104), i32(4), i32(0), v1)
 					mem = m.memory
 					if t16 == 0 {
 						goto l6
@@ -23009,7 +23009,7 @@ l0:
 		t6 := int32(load32(mem, uint64(uint32(v0))+4))
 		t7 := v1
 		v2 = t6
-		t8 := int32(load32(mem, uint32(t7-v2<<5+i32(-60))))
+		t8 := int32(load32(mem, uint32(t7+(i32(0)-v2)*i32(40)+i32(-52))))
 		v3 = t8
 		t9 := int32(load32(mem, uint32(v0+i32(1636))))
 		t10 := int32(load32(mem, uint64(uint32(v3))+28))
@@ -23017,19 +23017,19 @@ l0:
 	}
 l1:
 	t11 := int32(mem[uint64(uint32(v1))+21])
-	mem[uint64(uint32(v1))+21] = byte(t11 & i32(253))
+	mem[uint64(uint32(v1))+21] = byte(t11 & i32(254))
 	mem[uint64(uint32(v1))+20] = byte(i32(0))
 	store16(mem, uint64(uint32(v1))+16, uint16(i32(0)))
 	{
 		t12 := int32(load32(mem, uint64(uint32(v0))+4))
-		v1 = v1 - t12<<5
-		t13 := int32(load32(mem, uint32(v1+i32(-80))))
+		v1 = v1 + (i32(0)-t12)*i32(40)
+		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
 			m.___assert_fail(i32(28001), i32(46594), i32(50), i32(36549))
 			panic("unreachable")
 		}
-		v1 = v1 + i32(-112)
+		v1 = v1 + i32(-104)
 		t14 := v1
 		v0 = v0 + i32(-1)
 		store32(mem, uint64(uint32(t14))+32, uint32(v0))
@@ -23059,7 +23059,7 @@ l1:
 			t20 := int32(load32(mem, uint64(uint32(v1))+52))
 			m._rlk_name_drop(v0, t20)
 			mem = m.memory
-			t21 := int32(load32(mem, uint64(uint32(v1))+104))
+			t21 := int32(load32(mem, uint64(uint32(v1))+96))
 			t22 := int32(mem[uint64(uint32(v1))+36])
 			memory_zero(mem, uint32(t21), uint32(t22))
 			{
@@ -23098,7 +23098,7 @@ func (m *Module) _rlk_debts_leave(v0 int32, v1 int64) {
 			{
 				t1 := int32(mem[uint64(uint32(v2))+21])
 				v3 = t1
-				if v3&i32(2) != 0 {
+				if v3&i32(1) != 0 {
 					goto l1
 				}
 				t2 := int32(load32(mem, uint32(v0)))
@@ -23108,7 +23108,7 @@ func (m *Module) _rlk_debts_leave(v0 int32, v1 int64) {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v0))+4))
-				v5 = v2 - t4<<5 + i32(-112)
+				v5 = v2 + (i32(0)-t4)*i32(40) + i32(-104)
 				v3 = i32(0)
 				v6 = i32(4)
 			l6:
@@ -23155,23 +23155,23 @@ func (m *Module) _rlk_debts_leave(v0 int32, v1 int64) {
 								goto l4
 							}
 							t13 := int32(load32(mem, uint64(uint32(v0))+4))
-							t14 := int32(mem[uint32(v2-t13<<5+i32(-75))])
+							t14 := int32(mem[uint32(v2+(i32(0)-t13)*i32(40)+i32(-67))])
 							if t14&i32(1) == 0 {
 								goto l2
 							}
 						}
 					l4:
 						t15 := int32(load32(mem, uint32(v4)))
-						v4 = v5 + t15<<5
-						mem[uint32(v4+i32(132))] = byte(i32(1))
-						store64(mem, uint32(v4+i32(120)), uint64(i64(-1)))
-						t16 := int32(mem[uint32(v4+i32(129))])
+						v4 = v5 + t15*i32(40)
+						mem[uint32(v4+i32(124))] = byte(i32(1))
+						store64(mem, uint32(v4+i32(112)), uint64(i64(-1)))
+						t16 := int32(mem[uint32(v4+i32(121))])
 						if t16 != 0 {
 							goto l2
 						}
 						t17 := int32(load32(mem, uint64(uint32(v5))+32))
 						store32(mem, uint64(uint32(v5))+32, uint32(t17+i32(1)))
-						_ = m._owe(v7, v4+i32(112), i32(0), v1)
+						_ = m._owe(v7, v4+i32(104), i32(0), v1)
 						mem = m.memory
 					}
 				l2:
@@ -23190,7 +23190,7 @@ func (m *Module) _rlk_debts_leave(v0 int32, v1 int64) {
 			}
 		l1:
 			mem[uint64(uint32(v2))+18] = byte(i32(0))
-			mem[uint64(uint32(v2))+21] = byte(v3 | i32(2))
+			mem[uint64(uint32(v2))+21] = byte(v3 | i32(1))
 			t23 := int32(load32(mem, uint32(v2)))
 			v2 = t23
 			if v2 != 0 {
@@ -23233,10 +23233,10 @@ func (m *Module) _rlk_attempt_owed(v0, v1, v2, v3 int32) int32 {
 			goto l0
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+4))
-		v5 = (i32(0) - t1) << 5
+		v5 = (i32(0) - t1) * i32(40)
 	l3:
 		{
-			v0 = v4 + v5 + i32(-112)
+			v0 = v4 + v5 + i32(-104)
 			{
 				{
 					if v2 == 0 {
@@ -23246,7 +23246,7 @@ func (m *Module) _rlk_attempt_owed(v0, v1, v2, v3 int32) int32 {
 					if t2 != v3 {
 						goto l2
 					}
-					t3 := int32(load32(mem, uint64(uint32(v0))+104))
+					t3 := int32(load32(mem, uint64(uint32(v0))+96))
 					t4 := m._memcmp(t3, v2, v3)
 					mem = m.memory
 					if t4 != 0 {
@@ -23299,7 +23299,7 @@ func (m *Module) _rlk_attempt_owed_part(v0, v1, v2, v3 int32) int32 {
 		l5:
 			{
 				t4 := int32(load32(mem, uint32(v8)))
-				v7 = v4 - t4<<5 + i32(-112)
+				v7 = v4 + (i32(0)-t4)*i32(40) + i32(-104)
 				{
 					{
 						if v2 == 0 {
@@ -23309,7 +23309,7 @@ func (m *Module) _rlk_attempt_owed_part(v0, v1, v2, v3 int32) int32 {
 						if t5 != v3 {
 							goto l3
 						}
-						t6 := int32(load32(mem, uint64(uint32(v7))+104))
+						t6 := int32(load32(mem, uint64(uint32(v7))+96))
 						t7 := m._memcmp(t6, v2, v3)
 						mem = m.memory
 						if t7 != 0 {
@@ -23354,7 +23354,7 @@ l0:
 	l10:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v0))+4))
-			v7 = v4 - t12<<5 + i32(-112)
+			v7 = v4 + (i32(0)-t12)*i32(40) + i32(-104)
 			{
 				{
 					if v2 == 0 {
@@ -23364,7 +23364,7 @@ l0:
 					if t13 != v3 {
 						goto l9
 					}
-					t14 := int32(load32(mem, uint64(uint32(v7))+104))
+					t14 := int32(load32(mem, uint64(uint32(v7))+96))
 					t15 := m._memcmp(t14, v2, v3)
 					mem = m.memory
 					if t15 != 0 {
@@ -23402,7 +23402,7 @@ func (m *Module) _describe(v0, v1, v2 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+52))
 	store32(mem, uint64(uint32(v2))+4, uint32(t0))
-	t1 := int32(load32(mem, uint64(uint32(v0))+104))
+	t1 := int32(load32(mem, uint64(uint32(v0))+96))
 	store32(mem, uint64(uint32(v2))+8, uint32(t1))
 	t2 := int32(mem[uint64(uint32(v0))+36])
 	store32(mem, uint64(uint32(v2))+12, uint32(t2))
@@ -23463,7 +23463,7 @@ l1:
 		}
 	l3:
 		t20 := int32(mem[uint64(uint32(v1))+21])
-		t21 := int32(mem[uint32(v0+t20<<5+i32(129))])
+		t21 := int32(mem[uint32(v0+t20*i32(40)+i32(121))])
 		var p22 int32
 		if t21 != i32(0) {
 			p22 = 1
@@ -23510,8 +23510,8 @@ l1:
 	t6 := int32(load32(mem, uint64(uint32(v1))+4))
 	t7 := v0
 	v7 = t6
-	v8 = t7 + v7<<5
-	v9 = v8 + i32(134)
+	v8 = t7 + v7*i32(40)
+	v9 = v8 + i32(126)
 	t8 := int32(load16(mem, uint32(v9)))
 	store16(mem, uint32(v9), uint16(t8-v6))
 	t9 := int32(load32(mem, uint64(uint32(v0))+24))
@@ -23536,7 +23536,7 @@ l1:
 	l7:
 		switch v4 {
 		case 0:
-			mem[uint32(v0+v7<<5+i32(128))] = byte(i32(2))
+			mem[uint32(v0+v7*i32(40)+i32(120))] = byte(i32(2))
 			goto l6
 		case 1, 3, 4:
 			if v9 != 0 {
@@ -23545,23 +23545,23 @@ l1:
 			if v5&i32(255) != 0 {
 				goto l6
 			}
-			mem[uint32(v0+v7<<5+i32(128))] = byte(i32(0))
+			mem[uint32(v0+v7*i32(40)+i32(120))] = byte(i32(0))
 			goto l6
 		case 8:
 			if v10 == 0 {
 				if v8 == 0 {
 					goto l6
 				}
-				mem[uint32(v0+v7<<5+i32(128))] = byte(i32(0))
+				mem[uint32(v0+v7*i32(40)+i32(120))] = byte(i32(0))
 				goto l6
 			}
-			mem[uint32(v0+v7<<5+i32(132))] = byte(i32(1))
+			mem[uint32(v0+v7*i32(40)+i32(124))] = byte(i32(1))
 			goto l6
 		default:
 			if v8 == 0 {
 				goto l6
 			}
-			mem[uint32(v0+v7<<5+i32(128))] = byte(i32(0))
+			mem[uint32(v0+v7*i32(40)+i32(120))] = byte(i32(0))
 			goto l6
 		}
 	case 1, 3:
@@ -23597,16 +23597,16 @@ l1:
 				if v5 != 0 {
 					goto l16
 				}
-				v4 = v0 + v7<<5
-				t16 := int32(mem[uint32(v4+i32(132))])
+				v4 = v0 + v7*i32(40)
+				t16 := int32(mem[uint32(v4+i32(124))])
 				if t16 != 0 {
 					goto l16
 				}
-				mem[uint32(v4+i32(128))] = byte(i32(0))
+				mem[uint32(v4+i32(120))] = byte(i32(0))
 				goto l6
 			}
 		l16:
-			v4 = v0 + v7<<5 + i32(128)
+			v4 = v0 + v7*i32(40) + i32(120)
 			t17 := int32(mem[uint32(v4)])
 			if t17 != i32(2) {
 				goto l6
@@ -23614,20 +23614,20 @@ l1:
 			mem[uint32(v4)] = byte(i32(1))
 			goto l6
 		}
-		mem[uint32(v0+v7<<5+i32(128))] = byte(i32(2))
+		mem[uint32(v0+v7*i32(40)+i32(120))] = byte(i32(2))
 		goto l6
 	case 5:
 		if v4 != i32(8) {
 			goto l6
 		}
-		mem[uint32(v0+v7<<5+i32(132))] = byte(i32(1))
+		mem[uint32(v0+v7*i32(40)+i32(124))] = byte(i32(1))
 		goto l6
 	case 4:
-		t18 := int32(mem[uint32(v8+i32(129))])
+		t18 := int32(mem[uint32(v8+i32(121))])
 		if t18 == 0 {
 			goto l6
 		}
-		v5 = v8 + i32(112)
+		v5 = v8 + i32(104)
 		switch v4 {
 		case 8:
 			goto l6
@@ -23638,12 +23638,12 @@ l1:
 			}
 			fallthrough
 		default:
-			store16(mem, uint32(v0+v7<<5+i32(130)), uint16(i32(0)))
+			store16(mem, uint32(v0+v7*i32(40)+i32(122)), uint16(i32(0)))
 			goto l20
 		case 0, 1:
-			v4 = v0 + v7<<5
-			store16(mem, uint32(v4+i32(130)), uint16(i32(256)))
-			t20 := int32(mem[uint32(v4+i32(132))])
+			v4 = v0 + v7*i32(40)
+			store16(mem, uint32(v4+i32(122)), uint16(i32(256)))
+			t20 := int32(mem[uint32(v4+i32(124))])
 			if t20 != 0 {
 				goto l20
 			}
@@ -23661,13 +23661,13 @@ l1:
 		mem = m.memory
 		v11 = t25
 		{
-			v4 = v0 + v7<<5 + i32(120)
+			v4 = v0 + v7*i32(40) + i32(112)
 			t26 := int64(load64(mem, uint32(v4)))
 			if t26 != i64(-1) {
 				goto l21
 			}
 			t27 := int32(load32(mem, uint64(uint32(v1))+4))
-			t28 := int64(load32(mem, uint32(v5-t27<<5+i32(-64))))
+			t28 := int64(load32(mem, uint32(v5+(i32(0)-t27)*i32(40)+i32(-56))))
 			t29 := v4
 			v12 = t28
 			t30 := int32(load32(mem, uint32(v1)))
@@ -23765,7 +23765,7 @@ l22:
 			t53 := int32(load32(mem, uint64(uint32(v0))+52))
 			m._rlk_name_drop(v2, t53)
 			mem = m.memory
-			t54 := int32(load32(mem, uint64(uint32(v0))+104))
+			t54 := int32(load32(mem, uint64(uint32(v0))+96))
 			t55 := int32(mem[uint64(uint32(v0))+36])
 			memory_zero(mem, uint32(t54), uint32(t55))
 			{
@@ -25399,7 +25399,7 @@ func (m *Module) _rlk_copies_missing(v0 int32) int32 {
 		l5:
 			{
 				{
-					t3 := int32(mem[uint32(v6+i32(-32))])
+					t3 := int32(mem[uint32(v6+i32(-40))])
 					if t3 == i32(2) {
 						goto l3
 					}
@@ -25423,7 +25423,7 @@ func (m *Module) _rlk_copies_missing(v0 int32) int32 {
 				}
 			l4:
 				v5 = v5 + i32(32)
-				v6 = v6 + i32(64)
+				v6 = v6 + i32(80)
 				t7 := v7
 				v1 = v1 + i32(2)
 				if t7 != v1 {
@@ -25435,7 +25435,7 @@ func (m *Module) _rlk_copies_missing(v0 int32) int32 {
 				if v2 == 0 {
 					goto l6
 				}
-				t8 := int32(mem[uint32(v3+v1<<5+i32(128))])
+				t8 := int32(mem[uint32(v3+v1*i32(40)+i32(120))])
 				if t8 == i32(2) {
 					goto l6
 				}
@@ -25503,7 +25503,7 @@ func (m *Module) _plan(v0 int32, v1 int64) {
 		l7:
 			{
 				{
-					t8 := int32(mem[uint32(v9+i32(-32))])
+					t8 := int32(mem[uint32(v9+i32(-40))])
 					if t8 == i32(2) {
 						goto l5
 					}
@@ -25527,7 +25527,7 @@ func (m *Module) _plan(v0 int32, v1 int64) {
 				}
 			l6:
 				v8 = v8 + i32(32)
-				v9 = v9 + i32(64)
+				v9 = v9 + i32(80)
 				t12 := v10
 				v5 = v5 + i32(2)
 				if t12 != v5 {
@@ -25538,7 +25538,7 @@ func (m *Module) _plan(v0 int32, v1 int64) {
 			if v7 == 0 {
 				goto l2
 			}
-			t13 := int32(mem[uint32(v4+v5<<5+i32(128))])
+			t13 := int32(mem[uint32(v4+v5*i32(40)+i32(120))])
 			if t13 == i32(2) {
 				goto l2
 			}
@@ -26061,7 +26061,7 @@ func (m *Module) _rlk_copies_set(v0 int32, v1 int64) {
 		l7:
 			{
 				{
-					t8 := int32(mem[uint32(v9+i32(-32))])
+					t8 := int32(mem[uint32(v9+i32(-40))])
 					if t8 == i32(2) {
 						goto l5
 					}
@@ -26085,7 +26085,7 @@ func (m *Module) _rlk_copies_set(v0 int32, v1 int64) {
 				}
 			l6:
 				v8 = v8 + i32(32)
-				v9 = v9 + i32(64)
+				v9 = v9 + i32(80)
 				t12 := v10
 				v6 = v6 + i32(2)
 				if t12 != v6 {
@@ -26096,7 +26096,7 @@ func (m *Module) _rlk_copies_set(v0 int32, v1 int64) {
 			if v7 == 0 {
 				goto l2
 			}
-			t13 := int32(mem[uint32(v5+v6<<5+i32(128))])
+			t13 := int32(mem[uint32(v5+v6*i32(40)+i32(120))])
 			if t13 == i32(2) {
 				goto l2
 			}
@@ -26116,7 +26116,7 @@ l0:
 			goto l8
 		}
 		v9 = i32(0)
-		v8 = i32(134)
+		v8 = i32(126)
 	l12:
 		{
 			{
@@ -26176,7 +26176,7 @@ l0:
 				v3 = t29
 			}
 		l9:
-			v8 = v8 + i32(32)
+			v8 = v8 + i32(40)
 			v9 = v9 + i32(1)
 			t30 := int32(load32(mem, uint64(uint32(v3))+64))
 			if uint32(v9) < uint32(t30) {
@@ -33127,7 +33127,7 @@ func (m *Module) _rlk_lease_note_missing(v0, v1, v2, v3 int32) {
 				goto l0
 			}
 			t2 := int32(load32(mem, uint64(uint32(v0))+216))
-			t3 := int32(load16(mem, uint32(t2+v1<<5+i32(134))))
+			t3 := int32(load16(mem, uint32(t2+v1*i32(40)+i32(126))))
 			if t3 != 0 {
 				return
 			}
@@ -33244,13 +33244,13 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 		if uint32(v2+i32(-1)) < uint32(i32(3)) {
 			goto l1
 		}
-		v1 = v4 + i32(224)
+		v1 = v4 + i32(240)
 		v6 = v2 & i32(-4)
 		v5 = i32(0)
 	l6:
 		{
 			{
-				v2 = v1 + i32(-96)
+				v2 = v1 + i32(-120)
 				t12 := int32(mem[uint32(v2)])
 				if t12 != i32(2) {
 					goto l2
@@ -33259,7 +33259,7 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 			}
 		l2:
 			{
-				v2 = v1 + i32(-64)
+				v2 = v1 + i32(-80)
 				t13 := int32(mem[uint32(v2)])
 				if t13 != i32(2) {
 					goto l3
@@ -33268,7 +33268,7 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 			}
 		l3:
 			{
-				v2 = v1 + i32(-32)
+				v2 = v1 + i32(-40)
 				t14 := int32(mem[uint32(v2)])
 				if t14 != i32(2) {
 					goto l4
@@ -33284,7 +33284,7 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 				mem[uint32(v1)] = byte(i32(1))
 			}
 		l5:
-			v1 = v1 + i32(128)
+			v1 = v1 + i32(160)
 			t16 := v6
 			v5 = v5 + i32(4)
 			if t16 != v5 {
@@ -33295,7 +33295,7 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 		if v3 == 0 {
 			goto l0
 		}
-		v1 = v4 + v5<<5 + i32(128)
+		v1 = v4 + v5*i32(40) + i32(120)
 	l8:
 		{
 			t17 := int32(mem[uint32(v1)])
@@ -33305,7 +33305,7 @@ func (m *Module) _rlk_lease_renew(v0 int32) {
 			mem[uint32(v1)] = byte(i32(1))
 		}
 	l7:
-		v1 = v1 + i32(32)
+		v1 = v1 + i32(40)
 		v3 = v3 + i32(-1)
 		if v3 != 0 {
 			goto l8
@@ -33558,7 +33558,7 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 				if t31 != i32(3) {
 					goto l15
 				}
-				t32 := int32(load16(mem, uint32(v4+i32(-32))))
+				t32 := int32(load16(mem, uint32(v4+i32(-40))))
 				var p33 int32
 				if t32 == 0 {
 					p33 = 1
@@ -33581,7 +33581,7 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 				v16 = p36
 			}
 		l16:
-			v4 = v4 + i32(64)
+			v4 = v4 + i32(80)
 			v1 = v1 + i32(32)
 			v13 = i32_shl(v16, v3+i32(1)) | v13
 			v3 = v3 + i32(2)
@@ -33598,7 +33598,7 @@ func (m *Module) _rlk_lease_heard(v0, v1, v2, v3 int32) {
 				if t37 != i32(3) {
 					goto l18
 				}
-				t38 := int32(load16(mem, uint32(v6+v3<<5+i32(134))))
+				t38 := int32(load16(mem, uint32(v6+v3*i32(40)+i32(126))))
 				var p39 int32
 				if t38 == 0 {
 					p39 = 1
@@ -34324,8 +34324,8 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 						goto l8
 					}
 					{
-						v12 = v11 + v10<<5
-						v13 = v12 + i32(128)
+						v12 = v11 + v10*i32(40)
+						v13 = v12 + i32(120)
 						t19 := int32(mem[uint32(v13)])
 						v4 = t19
 						if v4 == 0 {
@@ -34338,7 +34338,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 						if v3 == 0 {
 							goto l9
 						}
-						v7 = v11 + i32(128)
+						v7 = v11 + i32(120)
 					l11:
 						{
 							{
@@ -34357,7 +34357,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 							if v4&i32(255) == 0 {
 								goto l9
 							}
-							v7 = v7 + i32(32)
+							v7 = v7 + i32(40)
 							var p25 int32
 							if uint32(v3) > uint32(i32(1)) {
 								p25 = 1
@@ -34372,14 +34372,15 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 				l9:
 					v3 = i32_rotl(i32(-2), v10)
 					{
-						t26 := int32(mem[uint32(v12+i32(129))])
+						t26 := int32(mem[uint32(v12+i32(121))])
 						if t26 != 0 {
 							goto l12
 						}
 						store64(mem, uint32(v12+i32(136)), uint64(i64(0)))
+						store64(mem, uint32(v12+i32(128)), uint64(i64(0)))
 						store64(mem, uint32(v13), uint64(i64(0)))
-						store64(mem, uint32(v12+i32(120)), uint64(i64(0)))
 						store64(mem, uint32(v12+i32(112)), uint64(i64(0)))
+						store64(mem, uint32(v12+i32(104)), uint64(i64(0)))
 						t27 := int32(load32(mem, uint64(uint32(v8))+216))
 						v11 = t27
 					}
@@ -35552,12 +35553,12 @@ func (m *Module) _rlk_loss_is_granted(v0, v1 int32, v2 int64) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	{
-		v0 = v0 + v1<<5
-		t0 := int32(mem[uint32(v0+i32(129))])
+		v0 = v0 + v1*i32(40)
+		t0 := int32(mem[uint32(v0+i32(121))])
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := int64(load64(mem, uint32(v0+i32(120))))
+		t1 := int64(load64(mem, uint32(v0+i32(112))))
 		var p2 int32
 		if uint64(t1) > uint64(v2) {
 			p2 = 1
@@ -35597,19 +35598,19 @@ func (m *Module) _rlk_loss_missing(v0, v1 int32) {
 		}
 		t12 := int32(load32(mem, uint64(uint32(v0))+60))
 		store32(mem, uint64(uint32(v0))+60, uint32(t12|v2))
-		v1 = v0 + v1<<5
-		t13 := int32(mem[uint32(v1+i32(129))])
+		v1 = v0 + v1*i32(40)
+		t13 := int32(mem[uint32(v1+i32(121))])
 		if t13 != 0 {
 			return
 		}
-		v1 = v1 + i32(120)
+		v1 = v1 + i32(112)
 		t14 := int64(load64(mem, uint32(v1)))
 		if uint64(t14) <= uint64(v3) {
 			return
 		}
-		store64(mem, uint32(v1), uint64(i64(0)))
 		t15 := int32(mem[uint64(uint32(v0))+37])
 		mem[uint64(uint32(v0))+37] = byte(t15 | i32(32))
+		store64(mem, uint32(v1), uint64(i64(0)))
 	}
 }
 func (m *Module) _rlk_loss_had_key(v0, v1 int32) int32 {
@@ -35661,7 +35662,7 @@ func (m *Module) _rlk_loss_is_taken(v0 int32) int32 {
 			goto l2
 		}
 	l1:
-		v1 = v0 + i32(134)
+		v1 = v0 + i32(126)
 		t8 := int32(load32(mem, uint64(uint32(v0))+60))
 		v6 = t8
 		v7 = i32(0)
@@ -35708,7 +35709,7 @@ func (m *Module) _rlk_loss_is_taken(v0 int32) int32 {
 				v5 = p15
 			}
 		l4:
-			v1 = v1 + i32(32)
+			v1 = v1 + i32(40)
 			v8 = i32_shl(v5, v7) | v8
 			t16 := v4
 			v7 = v7 + i32(1)
@@ -41611,7 +41612,7 @@ func (m *Module) _rlk_node_queue_notified(v0, v1, v2, v3 int32) {
 			case 3, 4:
 				t14 := int32(load32(mem, uint64(uint32(v1))+216))
 				v3 = t14
-				t15 := int32(mem[uint32(v3+v2<<5+i32(128))])
+				t15 := int32(mem[uint32(v3+v2*i32(40)+i32(120))])
 				if t15 == i32(2) {
 					goto l2
 				}
@@ -43128,7 +43129,6 @@ l3:
 }
 func (m *Module) _rlk_reuse_may_arrive(v0, v1 int32) int32 {
 	var v2 int32
-	var v3, v4 int64
 	mem := m.memory
 	{
 		{
@@ -43143,32 +43143,27 @@ func (m *Module) _rlk_reuse_may_arrive(v0, v1 int32) int32 {
 			}
 		}
 	l0:
-		v2 = i32(0)
-		t2 := int32(mem[uint64(uint32(v1))+21])
-		if t2&i32(1) == 0 {
-			goto l1
+		{
+			t2 := int64(load64(mem, uint64(uint32(v1))+32))
+			if !(t2 == 0) {
+				goto l2
+			}
+			return i32(0)
 		}
-		t3 := int32(load32(mem, uint64(uint32(v0))+4))
-		t4 := int64(load64(mem, uint32(v1-t3<<5+i32(-16))))
-		v3 = t4
+	l2:
+		t3 := int32(load32(mem, uint32(v0)))
+		v0 = t3
+		t4 := int32(load32(mem, uint64(uint32(v0))+4))
 		t5 := int32(load32(mem, uint32(v0)))
-		v2 = t5
-		t6 := int32(load32(mem, uint64(uint32(v2))+4))
-		t7 := int32(load32(mem, uint32(v2)))
-		t8 := int32(load32(mem, uint32(t7)))
-		t9 := m.t0[uint(t8)].(func(int32) int64)(t6)
+		t6 := int32(load32(mem, uint32(t5)))
+		t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
 		mem = m.memory
-		t10 := int64(load64(mem, uint64(uint32(v1))+8))
-		v4 = t10
-		p11 := v3
-		if uint64(v4) < uint64(v3) {
-			p11 = v4
+		t8 := int64(load64(mem, uint64(uint32(v1))+32))
+		var p9 int32
+		if uint64(t7) < uint64(t8) {
+			p9 = 1
 		}
-		var p12 int32
-		if uint64(t9) < uint64(p11) {
-			p12 = 1
-		}
-		v2 = p12
+		v2 = p9
 	}
 l1:
 	return v2
@@ -43180,7 +43175,7 @@ func (m *Module) _rlk_reuse_owe(v0, v1 int32) {
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	t1 := v1
 	v2 = t0
-	v3 = t1 - v2<<5
+	v3 = t1 + (i32(0)-v2)*i32(40)
 	{
 		t2 := int64(load64(mem, uint64(uint32(v0))+1608))
 		v4 = t2
@@ -43194,7 +43189,7 @@ func (m *Module) _rlk_reuse_owe(v0, v1 int32) {
 l0:
 	v4 = int64(uint32(v2))
 l1:
-	v3 = v3 + i32(-112)
+	v3 = v3 + i32(-104)
 	v5 = v4
 	{
 		t4 := int64(load64(mem, uint32(v0+i32(1616))))
@@ -43208,7 +43203,7 @@ l1:
 l2:
 	store64(mem, uint64(uint32(v1))+24, uint64(v5<<32|v4&i64(0xffffffff)))
 	t6 := int32(mem[uint64(uint32(v1))+21])
-	mem[uint64(uint32(v1))+21] = byte(t6 & i32(252))
+	mem[uint64(uint32(v1))+21] = byte(t6 & i32(254))
 	{
 		t7 := int32(load32(mem, uint64(uint32(v3))+92))
 		if t7 != 0 {
@@ -43236,37 +43231,34 @@ l2:
 	}
 }
 func (m *Module) _rlk_reuse_broken(v0, v1 int32) {
-	var v2 int32
-	var v3, v4 int64
+	var v2, v3 int32
+	var v4, v5 int64
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4))
 	v2 = t0
 	store64(mem, uint64(uint32(v1))+8, uint64(i64(-1)))
-	t1 := int32(mem[uint64(uint32(v1))+21])
-	mem[uint64(uint32(v1))+21] = byte(t1 | i32(1))
 	mem[uint64(uint32(v1))+20] = byte(i32(1))
-	v1 = v1 - v2<<5
-	t2 := int32(load32(mem, uint32(v0)))
-	t3 := v1 + i32(-16)
-	v2 = t2
-	t4 := int32(load32(mem, uint64(uint32(v2))+4))
-	t5 := int32(load32(mem, uint32(v2)))
-	t6 := int32(load32(mem, uint32(t5)))
-	t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
+	t1 := int32(load32(mem, uint32(v0)))
+	t2 := v1
+	v3 = t1
+	t3 := int32(load32(mem, uint64(uint32(v3))+4))
+	t4 := int32(load32(mem, uint32(v3)))
+	t5 := int32(load32(mem, uint32(t4)))
+	t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
 	mem = m.memory
-	v3 = t7
-	t8 := int64(load32(mem, uint32(v1+i32(-64))))
-	t9 := v3
-	v4 = t8
-	t10 := int32(load32(mem, uint32(v0)))
-	t11 := int64(load32(mem, uint32(t10+i32(12))))
-	t12 := int64(uint64(t11*v4+i64(999)) / uint64(i64(1000)))
-	v4 = t9 + (v4*i64(1000) + t12) + i64(2000)
-	p13 := v4
-	if uint64(v4) < uint64(v3) {
-		p13 = i64(-1)
+	v4 = t6
+	t7 := int64(load32(mem, uint32(v1+(i32(0)-v2)*i32(40)+i32(-56))))
+	t8 := v4
+	v5 = t7
+	t9 := int32(load32(mem, uint32(v0)))
+	t10 := int64(load32(mem, uint32(t9+i32(12))))
+	t11 := int64(uint64(t10*v5+i64(999)) / uint64(i64(1000)))
+	v5 = t8 + (v5*i64(1000) + t11) + i64(2000)
+	p12 := v5
+	if uint64(v5) < uint64(v4) {
+		p12 = i64(-1)
 	}
-	store64(mem, uint32(t3), uint64(p13))
+	store64(mem, uint64(uint32(t2))+32, uint64(p12))
 }
 func (m *Module) _rlk_reuse_follow(v0, v1 int32) {
 	var v2, v3, v4 int64
@@ -43310,70 +43302,62 @@ l2:
 		}
 		{
 			t7 := int32(load32(mem, uint64(uint32(v0))+4))
-			v5 = v1 - t7<<5
-			t8 := int32(mem[uint32(v5+i32(-75))])
+			t8 := int32(mem[uint32(v1+(i32(0)-t7)*i32(40)+i32(-67))])
 			if t8&i32(16) != 0 {
 				goto l4
 			}
-			t9 := int32(mem[uint64(uint32(v1))+21])
-			if t9&i32(1) == 0 {
+			t9 := int64(load64(mem, uint64(uint32(v1))+32))
+			if t9 == 0 {
 				goto l3
 			}
-			t10 := int64(load64(mem, uint64(uint32(v5+i32(-112)))+96))
-			v2 = t10
-			t11 := int32(load32(mem, uint32(v0)))
-			v5 = t11
-			t12 := int32(load32(mem, uint64(uint32(v5))+4))
-			t13 := int32(load32(mem, uint32(v5)))
-			t14 := int32(load32(mem, uint32(t13)))
-			t15 := m.t0[uint(t14)].(func(int32) int64)(t12)
+			t10 := int32(load32(mem, uint32(v0)))
+			v5 = t10
+			t11 := int32(load32(mem, uint64(uint32(v5))+4))
+			t12 := int32(load32(mem, uint32(v5)))
+			t13 := int32(load32(mem, uint32(t12)))
+			t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
 			mem = m.memory
-			t16 := int64(load64(mem, uint64(uint32(v1))+8))
-			v3 = t16
-			p17 := v2
-			if uint64(v3) < uint64(v2) {
-				p17 = v3
-			}
-			if uint64(t15) >= uint64(p17) {
+			t15 := int64(load64(mem, uint64(uint32(v1))+32))
+			if uint64(t14) >= uint64(t15) {
 				goto l3
 			}
 		}
 	l4:
-		t18 := int32(mem[uint64(uint32(v1))+21])
-		mem[uint64(uint32(v1))+21] = byte(t18 | i32(2))
+		t16 := int32(mem[uint64(uint32(v1))+21])
+		mem[uint64(uint32(v1))+21] = byte(t16 | i32(1))
 		return
 	}
 l3:
 	{
-		t19 := int32(mem[uint64(uint32(v1))+21])
-		if t19&i32(2) != 0 {
+		t17 := int32(mem[uint64(uint32(v1))+21])
+		if t17&i32(1) != 0 {
 			return
 		}
 		{
 			{
-				t20 := int64(load64(mem, uint64(uint32(v0))+1608))
-				v2 = t20
+				t18 := int64(load64(mem, uint64(uint32(v0))+1608))
+				v2 = t18
 				if v2 == 0 {
 					goto l6
 				}
-				t21 := int64(mem[uint32(v0+i32(1556))])
-				v2 = v2 + t21
+				t19 := int64(mem[uint32(v0+i32(1556))])
+				v2 = v2 + t19
 				goto l7
 			}
 		l6:
-			t22 := int64(load32(mem, uint64(uint32(v0))+4))
-			v2 = t22
+			t20 := int64(load32(mem, uint64(uint32(v0))+4))
+			v2 = t20
 		}
 	l7:
 		v3 = v2
 		{
-			t23 := int64(load64(mem, uint64(uint32(v0))+1616))
-			v4 = t23
+			t21 := int64(load64(mem, uint64(uint32(v0))+1616))
+			v4 = t21
 			if v4 == 0 {
 				goto l8
 			}
-			t24 := int64(mem[uint32(v0+i32(1556))])
-			v3 = v4 + t24
+			t22 := int64(mem[uint32(v0+i32(1556))])
+			v3 = v4 + t22
 		}
 	l8:
 		store64(mem, uint64(uint32(v1))+24, uint64(v3<<32|v2&i64(0xffffffff)))
@@ -43381,7 +43365,7 @@ l3:
 }
 func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12 int32
-	var v13, v14 int64
+	var v13 int64
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v0))+37])
@@ -43404,8 +43388,8 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 				if v1 != t4 {
 					goto l1
 				}
-				t5 := int32(load32(mem, uint64(uint32(v2))+104))
-				t6 := int32(load32(mem, uint64(uint32(v0))+104))
+				t5 := int32(load32(mem, uint64(uint32(v2))+96))
+				t6 := int32(load32(mem, uint64(uint32(v0))+96))
 				t7 := m._memcmp(t5, t6, v1)
 				mem = m.memory
 				if t7 != 0 {
@@ -43430,16 +43414,16 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 				t12 := int32(load32(mem, uint64(uint32(v0))+40))
 				t13 := int32(load32(mem, uint64(uint32(t12))+60))
 				v5 = t13 + v3
-				v6 = v5 + i32(4)
 				t14 := int32(load32(mem, uint64(uint32(v5))+4))
-				v7 = t14
+				v6 = t14
 				{
 					t15 := int32(load32(mem, uint64(uint32(v2))+40))
-					v8 = t15
-					t16 := int32(load32(mem, uint64(uint32(v8))+64))
+					v7 = t15
+					t16 := int32(load32(mem, uint64(uint32(v7))+64))
 					if t16 == 0 {
 						goto l3
 					}
+					v8 = v5 + i32(4)
 					v1 = v2 + i32(136)
 					v9 = v5 + i32(1556)
 					v10 = v5 + i32(1608)
@@ -43448,11 +43432,11 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 				l9:
 					{
 						{
-							t17 := int32(mem[uint32(v1+i32(-7))])
+							t17 := int32(mem[uint32(v1+i32(-15))])
 							if t17 == 0 {
 								goto l4
 							}
-							t18 := int32(load32(mem, uint32(v1)))
+							t18 := int32(load32(mem, uint32(v1+i32(-8))))
 							v12 = t18
 							{
 								{
@@ -43466,17 +43450,17 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 									goto l6
 								}
 							l5:
-								t21 := int64(load32(mem, uint32(v6)))
+								t21 := int64(load32(mem, uint32(v8)))
 								v13 = t21
 							}
 						l6:
 							if v12 != int32(v13) {
 								goto l4
 							}
-							t22 := int32(load32(mem, uint64(uint32(v8))+60))
+							t22 := int32(load32(mem, uint64(uint32(v7))+60))
 							v12 = t22
 							{
-								t23 := int32(mem[uint32(v1+i32(-6))])
+								t23 := int32(mem[uint32(v1+i32(-14))])
 								if t23 == 0 {
 									goto l7
 								}
@@ -43487,97 +43471,80 @@ func (m *Module) _rlk_reuse_excludes(v0, v1 int32) int32 {
 								return i32(1)
 							}
 						l7:
-							t25 := int32(mem[uint32(v1+i32(-3))])
-							if t25&i32(1) == 0 {
+							t25 := int64(load64(mem, uint32(v1)))
+							if t25 == 0 {
 								goto l4
 							}
-							t26 := v1
-							v8 = v12 + v4
-							t27 := int32(load32(mem, uint32(v8+i32(4))))
-							t28 := int64(load64(mem, uint32(t26-t27<<5+i32(-40))))
-							v13 = t28
 							{
-								t29 := int32(load32(mem, uint32(v8)))
-								v8 = t29
-								t30 := int32(load32(mem, uint64(uint32(v8))+4))
-								t31 := int32(load32(mem, uint32(v8)))
-								t32 := int32(load32(mem, uint32(t31)))
-								t33 := m.t0[uint(t32)].(func(int32) int64)(t30)
+								t26 := int32(load32(mem, uint32(v12+v4)))
+								v7 = t26
+								t27 := int32(load32(mem, uint64(uint32(v7))+4))
+								t28 := int32(load32(mem, uint32(v7)))
+								t29 := int32(load32(mem, uint32(t28)))
+								t30 := m.t0[uint(t29)].(func(int32) int64)(t27)
 								mem = m.memory
-								t34 := int64(load64(mem, uint32(v1+i32(-16))))
-								v14 = t34
-								p35 := v13
-								if uint64(v14) < uint64(v13) {
-									p35 = v14
-								}
-								if uint64(t33) >= uint64(p35) {
+								t31 := int64(load64(mem, uint32(v1)))
+								if uint64(t30) >= uint64(t31) {
 									goto l8
 								}
 								return i32(1)
 							}
 						l8:
-							t36 := int32(load32(mem, uint64(uint32(v2))+40))
-							v8 = t36
+							t32 := int32(load32(mem, uint64(uint32(v2))+40))
+							v7 = t32
 						}
 					l4:
+						v1 = v1 + i32(40)
 						v4 = v4 + i32(1656)
-						v1 = v1 + i32(32)
 						v11 = v11 + i32(1)
-						t37 := int32(load32(mem, uint64(uint32(v8))+64))
-						if uint32(v11) < uint32(t37) {
+						t33 := int32(load32(mem, uint64(uint32(v7))+64))
+						if uint32(v11) < uint32(t33) {
 							goto l9
 						}
 					}
 				}
 			l3:
-				v4 = v2 + v7<<5
-				t38 := int32(mem[uint32(v4+i32(129))])
-				if t38 == 0 {
+				v4 = v2 + v6*i32(40)
+				t34 := int32(mem[uint32(v4+i32(121))])
+				if t34 == 0 {
 					goto l1
 				}
 				v1 = i32(1)
-				t39 := int32(mem[uint32(v4+i32(133))])
-				v11 = t39
-				if v11&i32(2) == 0 {
+				t35 := int32(mem[uint32(v4+i32(125))])
+				if t35&i32(1) == 0 {
 					goto l10
 				}
 				{
-					t40 := int32(mem[uint32(v4+i32(130))])
-					if t40 == 0 {
+					t36 := int32(mem[uint32(v4+i32(122))])
+					if t36 == 0 {
 						goto l11
 					}
-					t41 := int32(load32(mem, uint64(uint32(v5))+8))
-					if t41 == i32(2) {
+					t37 := int32(load32(mem, uint64(uint32(v5))+8))
+					if t37 == i32(2) {
 						goto l10
 					}
 				}
 			l11:
-				if v11&i32(1) == 0 {
+				v4 = v4 + i32(136)
+				t38 := int64(load64(mem, uint32(v4)))
+				if t38 == 0 {
 					goto l1
 				}
-				t42 := int32(load32(mem, uint32(v6)))
-				t43 := int64(load64(mem, uint32(v4+i32(112)-t42<<5+i32(-16))))
-				v13 = t43
-				t44 := int32(load32(mem, uint32(v5)))
-				v11 = t44
-				t45 := int32(load32(mem, uint64(uint32(v11))+4))
-				t46 := int32(load32(mem, uint32(v11)))
-				t47 := int32(load32(mem, uint32(t46)))
-				t48 := m.t0[uint(t47)].(func(int32) int64)(t45)
+				t39 := int32(load32(mem, uint32(v5)))
+				v11 = t39
+				t40 := int32(load32(mem, uint64(uint32(v11))+4))
+				t41 := int32(load32(mem, uint32(v11)))
+				t42 := int32(load32(mem, uint32(t41)))
+				t43 := m.t0[uint(t42)].(func(int32) int64)(t40)
 				mem = m.memory
-				t49 := int64(load64(mem, uint32(v4+i32(120))))
-				v14 = t49
-				p50 := v13
-				if uint64(v14) < uint64(v13) {
-					p50 = v14
-				}
-				if uint64(t48) < uint64(p50) {
+				t44 := int64(load64(mem, uint32(v4)))
+				if uint64(t43) < uint64(t44) {
 					goto l10
 				}
 			}
 		l1:
-			t51 := int32(load32(mem, uint64(uint32(v2))+88))
-			v2 = t51
+			t45 := int32(load32(mem, uint64(uint32(v2))+88))
+			v2 = t45
 			if v2 != 0 {
 				goto l12
 			}
@@ -43591,7 +43558,7 @@ l10:
 func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	var v8, v9, v10 int64
-	var v11, v12 int32
+	var v11 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+40))
 	v2 = t0
@@ -43608,7 +43575,7 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = v1 * i32(1656)
-	l11:
+	l8:
 		{
 			{
 				t3 := int32(mem[uint64(uint32(v4))+36])
@@ -43617,8 +43584,8 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 				if v1 != t4 {
 					goto l1
 				}
-				t5 := int32(load32(mem, uint64(uint32(v4))+104))
-				t6 := int32(load32(mem, uint64(uint32(v0))+104))
+				t5 := int32(load32(mem, uint64(uint32(v4))+96))
+				t6 := int32(load32(mem, uint64(uint32(v0))+96))
 				t7 := m._memcmp(t5, t6, v1)
 				mem = m.memory
 				if t7 != 0 {
@@ -43646,9 +43613,9 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 				if t13 == 0 {
 					goto l1
 				}
-				v1 = v4 + i32(133)
+				v1 = v4 + i32(125)
 				v7 = i32(0)
-			l10:
+			l7:
 				{
 					{
 						{
@@ -43679,47 +43646,37 @@ func (m *Module) _rlk_reuse_begin(v0, v1 int32) int32 {
 						v9 = v10 + t19
 					}
 				l5:
+					v6 = i32(1)
 					{
-						{
-							t20 := int32(load32(mem, uint32(v1+i32(3))))
-							if t20 != int32(v8) {
-								goto l6
-							}
-							v11 = v4 + v7<<5 + i32(133)
-							t21 := int32(mem[uint32(v1)])
-							v6 = t21
-							goto l7
+						t20 := int32(load32(mem, uint32(v1+i32(3))))
+						if t20 == int32(v8) {
+							goto l6
 						}
-					l6:
-						t22 := int32(mem[uint32(v1)])
-						v6 = t22
-						t23 := int32(load32(mem, uint32(v1+i32(7))))
-						if t23 != int32(v9) {
-							goto l8
+						t21 := int32(load32(mem, uint32(v1+i32(7))))
+						var p22 int32
+						if t21 == int32(v9) {
+							p22 = 1
 						}
-						v11 = v1
+						v6 = p22
 					}
-				l7:
-					v12 = i32(2)
-					goto l9
-				l8:
-					v12 = v6 & i32(2)
-					v11 = v1
-				l9:
-					mem[uint32(v11)] = byte(v12 | v6&i32(253))
-					v1 = v1 + i32(32)
+				l6:
+					t23 := int32(mem[uint32(v1)])
+					t24 := v1
+					v11 = t23
+					mem[uint32(t24)] = byte(v11&i32(1) | v6 | v11&i32(254))
+					v1 = v1 + i32(40)
 					v7 = v7 + i32(1)
-					t24 := int32(load32(mem, uint64(uint32(v2))+64))
-					if uint32(v7) < uint32(t24) {
-						goto l10
+					t25 := int32(load32(mem, uint64(uint32(v2))+64))
+					if uint32(v7) < uint32(t25) {
+						goto l7
 					}
 				}
 			}
 		l1:
-			t25 := int32(load32(mem, uint64(uint32(v4))+88))
-			v4 = t25
+			t26 := int32(load32(mem, uint64(uint32(v4))+88))
+			v4 = t26
 			if v4 != 0 {
-				goto l11
+				goto l8
 			}
 		}
 	}
@@ -45143,7 +45100,7 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 						goto l3
 					}
 					t17 := int32(load32(mem, uint64(uint32(v0))+216))
-					mem[uint32(t17+v3+i32(-32))] = byte(i32(1))
+					mem[uint32(t17+v3+i32(-40))] = byte(i32(1))
 				}
 			l3:
 				{
@@ -45155,7 +45112,7 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 					mem[uint32(t19+v3)] = byte(i32(1))
 				}
 			l4:
-				v3 = v3 + i32(64)
+				v3 = v3 + i32(80)
 				v1 = v1 + i32(3312)
 				t20 := v7
 				v6 = v6 + i32(2)
@@ -45173,7 +45130,7 @@ func (m *Module) _rlk_lock_adopt(v0 int32) int32 {
 			}
 			v2 = i32(1)
 			t22 := int32(load32(mem, uint64(uint32(v0))+216))
-			mem[uint32(t22+v6<<5+i32(128))] = byte(i32(1))
+			mem[uint32(t22+v6*i32(40)+i32(120))] = byte(i32(1))
 		}
 	l1:
 		return v2
@@ -46636,7 +46593,7 @@ func (m *Module) _new_attempt_with_token(v0 int32) int32 {
 				v2 = i32(-12)
 				t12 := int32(load32(mem, uint64(uint32(v1))+4))
 				t13 := int32(load32(mem, uint64(uint32(v0))+216))
-				t14 := int32(load32(mem, uint64(uint32(t13))+104))
+				t14 := int32(load32(mem, uint64(uint32(t13))+96))
 				t15 := int32(load32(mem, uint32(v1)))
 				t16 := int32(load32(mem, uint64(uint32(t15))+8))
 				t17 := m.t0[uint(t16)].(func(int32, int32) int32)(t12, t14)
@@ -46651,7 +46608,7 @@ func (m *Module) _new_attempt_with_token(v0 int32) int32 {
 					goto l1
 				}
 				t20 := int32(load32(mem, uint64(uint32(v0))+216))
-				t21 := int32(load32(mem, uint64(uint32(t20))+104))
+				t21 := int32(load32(mem, uint64(uint32(t20))+96))
 				t22 := int32(load32(mem, uint64(uint32(v0))+84))
 				m._rlk_told_ttl_write(t21, t22)
 				mem = m.memory
@@ -50245,7 +50202,7 @@ func (m *Module) _is_ours(v0, v1 int32) int32 {
 			goto l3
 		}
 		v4 = v7
-		t11 := int32(load32(mem, uint64(uint32(v5))+104))
+		t11 := int32(load32(mem, uint64(uint32(v5))+96))
 		t12 := m._memcmp(v6+i32(160), t11, v7)
 		mem = m.memory
 		if t12 != 0 {
@@ -51680,7 +51637,7 @@ func (m *Module) _rlk_votes_count(v0, v1 int32) int32 {
 		}
 	l3:
 		t47 := int64(load64(mem, uint64(uint32(v0))+224))
-		t48 := v3 + v1<<5 + i32(120)
+		t48 := v3 + v1*i32(40) + i32(112)
 		v7 = t47
 		t49 := int64(load32(mem, uint64(uint32(v3))+44))
 		t50 := v7
@@ -52280,8 +52237,8 @@ func (m *Module) _rlk_votes_note_ours(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+216))
-		t1 := int32(mem[uint32(t0+v1<<5+i32(133))])
-		if t1&i32(4) == 0 {
+		t1 := int32(mem[uint32(t0+v1*i32(40)+i32(125))])
+		if t1&i32(2) == 0 {
 			goto l0
 		}
 		m._rlk_votes_note(v0, v1, i32(2), i32(4), i32(0))
@@ -53541,7 +53498,7 @@ l0:
 		v4 = t2
 		t3 := int32(load32(mem, uint64(uint32(v4))+64))
 		if t3 != 0 {
-			v5 = i32(132)
+			v5 = i32(124)
 			var p4 int32
 			if v2 != i32(4) {
 				p4 = 1
@@ -53687,7 +53644,7 @@ l0:
 				m._rlk_votes_note_failure(v0, v8, v4, i32(0))
 				mem = m.memory
 			l2:
-				v5 = v5 + i32(32)
+				v5 = v5 + i32(40)
 				v7 = v7 + i32(1656)
 				v8 = v8 + i32(1)
 				t37 := int32(load32(mem, uint64(uint32(v0))+208))
@@ -55778,7 +55735,7 @@ func (m *Module) _rlk_undisclosed_token(v0, v1 int32) int32 {
 			store32(mem, uint32(v1), uint32(t6))
 		}
 	l2:
-		t7 := int32(load32(mem, uint64(uint32(v0))+104))
+		t7 := int32(load32(mem, uint64(uint32(v0))+96))
 		v2 = t7
 	}
 l0:
@@ -55899,7 +55856,7 @@ func (m *Module) _redlock_lock_token(v0, v1 int32) int32 {
 				store32(mem, uint32(v1), uint32(t24))
 			}
 		l9:
-			t25 := int32(load32(mem, uint64(uint32(v0))+104))
+			t25 := int32(load32(mem, uint64(uint32(v0))+96))
 			v3 = t25
 		}
 	l2:
