@@ -15,7 +15,7 @@ static void hold_until_paused(int to)
 	struct redlock_lock_options options;
 	struct outcome lost = {0};
 	struct redlock_lock *lock;
-	uint64_t seen_ms;
+	uint64_t seen_ms, now_ms;
 
 	rig_connect();
 	redlock_lock_options_init(&options);
@@ -25,11 +25,13 @@ static void hold_until_paused(int to)
 	options.data = &lost;
 	lock = rig_lock_with(rig.client, NAME, &options);
 	rig_acquire_brief(lock);
+	now_ms = loop_clock_ms(); /* The pause may come at any moment from here on. */
 	process_say(to, 'h');
 	do {
-		seen_ms = loop_clock_ms();
+		seen_ms = now_ms;
 		loop_run_ms(&rig.loop, 10);
-	} while (loop_clock_ms() - seen_ms < SHORT_TTL_MS);
+		now_ms = loop_clock_ms();
+	} while (now_ms - seen_ms < SHORT_TTL_MS);
 	ck_assert(!redlock_lock_held(lock));
 	ck_assert_uint_eq(redlock_lock_validity_ms(lock), 0);
 	loop_wait_for(&rig.loop, &lost);
