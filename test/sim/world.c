@@ -10,6 +10,8 @@
 #define MILLION 1000000
 /* An attempt, its release and a query, each with a request, an answer and a turn of the loop. */
 #define EVENTS_PER_TRY 9
+/* A split vote or a refused fencing token is tried again at once. */
+#define TRIES_PER_PAUSE 4
 
 struct sim *sim;
 unsigned sim_lifted;
@@ -101,7 +103,7 @@ static void check_pace(void)
 						   ? lock->core->config.ttl_ms / 1000
 						   : 0;
 
-			per_pause += EVENTS_PER_TRY + 3 * repeats;
+			per_pause += TRIES_PER_PAUSE * (EVENTS_PER_TRY + 3 * repeats);
 		}
 	}
 	sim_fail_if((sim->now_us - sim->million_us) / pause_us * per_pause < MILLION,
