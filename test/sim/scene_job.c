@@ -180,6 +180,8 @@ TEST(a_possible_lease_keeps_its_age_while_a_node_has_lost_its_key)
 	sim_run(100 * MS);
 	sim_replace(0, SIM_FORGETS_ALL, 3600 * S);
 	bob->links[0].seen.number = 0; /* Bob does not recognize the replacement. */
+	bob->nodes[0].occupant = (struct rlk_occupant){.born_us = 0};
+	bob->links[0].met = (struct sim_acquaintance){0};
 	sim_run(6 * S);
 	scene_taken(0, 1, 600);
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
