@@ -13,6 +13,7 @@ enum calm_outage {
 	CALM_NONE,
 	CALM_STOPPED, /* A minority refuses connections, from some moment on. */
 	CALM_FROZEN,  /* A minority does not answer, from some moment on. */
+	CALM_SLOW,    /* A minority answers just in time, from some moment on. */
 	CALM_ROLLING  /* Durable nodes are restarted, each as soon as the last one is back. */
 };
 
@@ -59,6 +60,12 @@ extern struct calm calm;
 
 /* calm.c: play the calm schedule of @seed to its end. */
 void calm_play(uint64_t seed);
+/* A new client, which begins to connect. */
+struct sim_client *calm_draw_client(struct sim_dice *dice);
+
+/* calm_burst.c */
+void calm_play_race(struct sim_dice *dice);
+void calm_play_stream(struct sim_dice *dice);
 
 /* calm_worker.c */
 void calm_worker_start(struct calm_worker *worker);

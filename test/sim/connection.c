@@ -27,7 +27,8 @@ static void schedule(struct sim_conn *conn, struct sim_queue *queue, uint64_t at
 struct sim_message *sim_conn_push(struct sim_conn *conn, struct sim_queue *queue,
 				  enum sim_message_kind kind, uint64_t latency_us)
 {
-	struct sim_message *message = sim_queue_push(queue, kind, latency_us);
+	struct sim_message *message =
+		sim_queue_push(queue, kind, latency_us + sim->servers[conn->server].lag_us);
 
 	schedule(conn, queue, queue->first->ready_us);
 	return message;

@@ -5,7 +5,7 @@ sim_sources = files(
   'permit.c', 'server.c', 'server_history.c', 'server_lifecycle.c', 'server_native.c',
   'server_queue.c', 'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c',
   'set_nodes.c', 'subscriber.c', 'user.c', 'world.c',
-  'group.c', 'witness.c', 'judge_groups.c', 'judge_guard.c', 'judge_votes.c',
+  'group.c', 'witness.c', 'judge_groups.c', 'judge_guard.c', 'judge_votes.c', 'contest.c',
 )
 # This build of steps.c checks its invariants, and the linker finds it before the library's.
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', '../../lib/core/steps.c',
@@ -22,6 +22,7 @@ scene_sources = files(
   'scene_reconnect.c', 'scene_removed_nodes.c', 'scene_repair.c', 'scene_replies.c',
   'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
   'scene_group.c', 'scene_group_lists.c', 'scene_group_wait.c', 'scene_witnesses.c',
+  'scene_minority.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep,
   override_options: unoptimized)
@@ -36,7 +37,7 @@ chaos_sources = files(
   'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c',
   'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_rival.c', 'chaos_setup.c',
   'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
-  'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c',
+  'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c', 'calm_burst.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,

@@ -154,6 +154,7 @@ struct sim_server {
 	bool is_local;		/* Clients reach it by a loopback address. */
 	bool counts_no_wakeups; /* As before Redis 7.2. */
 	bool hides_commands;	/* Its statistics count none. */
+	uint64_t lag_us;	/* Added to the latency, each way. */
 	unsigned error_percent; /* Of commands that are answered with an error. */
 	uint64_t failed_us;	/* When it last did so. */
 	unsigned asked[RLK_OP_TRY + 1];

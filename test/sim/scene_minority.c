@@ -1,0 +1,203 @@
+/* scene_minority.c - a slow or hung minority costs no time, and its vote counts when it is needed.
+ *
+ * With SIM_FIGURES set, the statistical scenes print what they measure. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "contest.h"
+#include "scene.h"
+
+#define SLOW_US (300 * MS)
+#define RACES 500
+
+static const char *const kinds[] = {"plain", "fenced", "readers", "several", "permit", "supplied"};
+static struct contest contest;
+
+/* @nodes has a letter for each node: healthy (o), slow (s) or hung (h). */
+static void impair(const char *nodes)
+{
+	for (unsigned i = 0; nodes[i] != '\0'; i++) {
+		sim->servers[i].lag_us = nodes[i] == 's' ? SLOW_US / 2 : 0;
+		if (nodes[i] == 'h') {
+			sim_pause(i);
+		}
+	}
+}
+
+static void new_world(const char *nodes, uint64_t seed)
+{
+	scene_new((unsigned)strlen(nodes));
+	sim->seed = seed;
+	sim->latency_us = 900;
+	sim->jitter_us = 200;
+}
+
+/* ---- Statistics ------------------------------------------------------------------------------ */
+
+static int compare(const void *a, const void *b)
+{
+	return (*(const uint64_t *)a > *(const uint64_t *)b) -
+	       (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+/* Eight clients hold the lock for 5 ms, and pause for 100 ms. */
+static double contended_p99_ms(const char *nodes, enum contest_kind kind)
+{
+	size_t p99 = CONTEST_WAITS_MAX * 99 / 100;
+
+	new_world(nodes, 1);
+	contest = (struct contest){.kind = kind,
+				   .ttl_ms = 10000,
+				   .wait_ms = REDLOCK_WAIT_FOREVER,
+				   .hold_us = 5 * MS,
+				   .pause_us = 100 * MS,
+				   .dice = dice_for(1, 0)};
+	for (unsigned i = 0; i < CONTEST_CLIENTS_MAX; i++) {
+		contest_enter(&contest, scene_client(), sim->now_us + 10 * MS * (i + 1));
+	}
+	sim_run(1 * S);
+	impair(nodes);
+	ck_assert(contest_run(&contest, CONTEST_WAITS_MAX));
+	ck_assert_uint_eq(contest.failures, 0);
+	qsort(contest.waits_us, CONTEST_WAITS_MAX, sizeof contest.waits_us[0], compare);
+	return (double)contest.waits_us[p99] / MS;
+}
+
+TEST(a_slow_or_hung_minority_does_not_double_the_contended_p99)
+{
+	static const char *const rows[] = {"ooo", "soo", "ooh", "ooooo", "soooo", "osoos", "hohoo"};
+	double healthy_ms = 1, worst = 0;
+
+	for (unsigned kind = 0; kind < COUNT(kinds); kind++) {
+		for (unsigned i = 0; i < COUNT(rows); i++) {
+			double ms = contended_p99_ms(rows[i], (enum contest_kind)kind);
+
+			healthy_ms = strpbrk(rows[i], "sh") == NULL ? ms : healthy_ms;
+			worst = ms / healthy_ms > worst ? ms / healthy_ms : worst;
+			if (getenv("SIM_FIGURES") != NULL) {
+				fprintf(stderr, "p99 %s %s: %.0f ms, %.2f\n", kinds[kind], rows[i],
+					ms, ms / healthy_ms);
+			}
+		}
+	}
+	ck_assert_double_le(worst, 2);
+}
+
+/* Three clients try once, at the moment at which the minority is impaired. */
+static unsigned races_without_winner(const char *nodes, bool new_clients)
+{
+	uint64_t in_us = new_clients ? 0 : 10 * MS;
+	unsigned nobody = 0;
+
+	for (unsigned seed = 1; seed <= RACES; seed++) {
+		new_world(nodes, seed);
+		contest = (struct contest){.kind = (enum contest_kind)(seed % COUNT(kinds)),
+					   .ttl_ms = 10000};
+		for (unsigned i = 0; i < 3; i++) {
+			contest_enter(&contest, scene_client(), sim->now_us + in_us + 1);
+		}
+		sim_run(in_us);
+		impair(nodes);
+		nobody += !contest_run(&contest, 1);
+	}
+	if (getenv("SIM_FIGURES") != NULL) {
+		fprintf(stderr, "no winner %s %s: %u of %u\n", nodes,
+			new_clients ? "new" : "connected", nobody, RACES);
+	}
+	return nobody;
+}
+
+TEST(over_99_percent_of_simultaneous_tries_have_a_winner)
+{
+	static const char *const rows[] = {"ooooo", "hoo", "hoooo", "ooooh", "hhooo", "soooo"};
+	unsigned worst = 0;
+
+	for (unsigned i = 0; i < 2 * COUNT(rows); i++) {
+		unsigned nobody = races_without_winner(rows[i / 2], i % 2 == 0);
+
+		worst = nobody > worst ? nobody : worst;
+	}
+	ck_assert_uint_lt(worst, RACES / 100);
+}
+
+/* ---- What a program gets --------------------------------------------------------------------- */
+
+TEST(a_slow_vote_counts_if_a_leftover_key_is_in_the_way)
+{
+	static scene_make *const makes[] = {scene_lock, scene_fenced, scene_ours};
+	static const uint64_t waits_ms[] = {0, 10, 5000};
+
+	for (unsigned i = 0; i < 2 * COUNT(makes) * COUNT(waits_ms); i++) {
+		struct sim_lock *lock;
+
+		scene(3);
+		impair("oos");
+		scene_taken(i % 2, i % 2 + 1, 10000);
+		lock = makes[i / 2 % COUNT(makes)](alice);
+		ck_assert_int_eq(sim_acquired(lock, waits_ms[i / 2 / COUNT(makes)]), 0);
+		ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 3 * SLOW_US);
+	}
+}
+
+TEST(a_report_has_every_refusal_whichever_round_came_last)
+{
+	for (uint64_t wait_ms = 0; wait_ms < 60; wait_ms++) {
+		struct sim_lock *lock;
+
+		(wait_ms % 3 == 1 ? scene : scene_in_pauses)(5);
+		scene_slow_answers(1000, 0);
+		alice->from_us[4] = 500;
+		scene_taken(0, 3, 10000);
+		lock = scene_lock(alice);
+		ck_assert_int_eq(sim_acquired(lock, wait_ms),
+				 wait_ms == 0 ? REDLOCK_EHELD : REDLOCK_ETIMEDOUT);
+		ck_assert_uint_eq(scene_votes(lock, REDLOCK_VOTE_HELD), 3);
+	}
+}
+
+TEST(a_try_on_connections_that_died_silently_gets_a_round_on_new_ones)
+{
+	for (unsigned nodes = 1; nodes <= 5; nodes++) {
+		struct sim_lock *first, *second;
+
+		scene(nodes);
+		for (unsigned i = 0; i < nodes; i++) {
+			sim_conn_server_gone(alice->links[i].conn, true);
+		}
+		first = scene_lock(alice);
+		second = scene_other(alice);
+		ck_assert_int_eq(sim_acquire(first, 0), 0);
+		sim_run(100 * MS);
+		ck_assert_int_eq(sim_acquired(second, 0), 0);
+		sim_run(10 * MS);
+		ck_assert(sim_held(first));
+		ck_assert_uint_eq(first->core->attempts, 2);
+	}
+}
+
+TEST(a_try_during_an_outage_fails_after_one_round_on_new_connections)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	impair("hho");
+	lock = scene_lock(alice);
+	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
+	ck_assert_uint_eq(lock->core->attempts, 2);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 1050 * MS);
+	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 5 * MS);
+}
+
+TEST(acquires_do_not_crowd_out_a_renewal)
+{
+	struct sim_lock *lock;
+
+	scene_new(3);
+	sim->config.max_in_flight = 1;
+	scene_enter();
+	lock = scene_holding(scene_lock(alice));
+	sim_run(10 * MS);
+	ck_assert_int_eq(sim_acquire(scene_other(alice), 0), 0);
+	ck_assert_int_eq(sim_extended(lock), 0);
+}
