@@ -2,14 +2,17 @@
  *
  * A node answers some ten thousand scripts in a second. If a hundred thousand were sent at once,
  * the last one would be answered long after the node timeout, and healthy nodes would be taken for
- * silent ones. So a waiting lock begins a round only while no node has too much unanswered; the
+ * silent ones. So a waiting lock begins a round only while a quorum of the nodes keeps up; the
  * other locks are admitted in order, with a look every millisecond. At least one lock begins at
  * each look, so that other requests of this client cannot starve them.
+ *
+ * A slower minority is still asked, until it reaches max_in_flight or becomes suspect.
  *
  * Only the beginning of a round is held up, and only for locks that wait. An attempt that is made
  * once, a renewal, a confirmation and a release never wait behind a crowd. */
 #include "admission.h"
 
+#include "early.h"
 #include "lock_parts.h"
 #include "validity.h"
 #include "votes.h"
@@ -20,15 +23,23 @@
 /* Nodes that are silent are not asked. */
 bool rlk_admission_is_full(const struct rlk_cluster *cluster)
 {
+	struct rlk_lists needed;
+	uint64_t now_us;
+	uint32_t busy = 0;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		if (cluster->nodes[i].in_flight >= cluster->config.pace &&
 		    !cluster->nodes[i].suspect) {
-			return true;
+			busy |= UINT32_C(1) << i;
 		}
 	}
-	return false;
+	if (busy == 0) {
+		return false;
+	}
+	now_us = rlk_now(cluster);
+	needed = rlk_early_needed(cluster, now_us);
+	return !rlk_lists_agree(&needed, rlk_nodes_voters(cluster, now_us) & ~busy);
 }
 
 void rlk_admission_leave(struct rlk_lock *lock)
@@ -66,6 +77,6 @@ bool rlk_admission_wait(struct rlk_lock *lock)
 		rlk_queue_append(&cluster->paced, lock);
 		rlk_admission_rearm(cluster, rlk_now(cluster));
 	}
-	rlk_lock_wake_at(lock, lock->acquiring.deadline_us);
+	rlk_lock_wake_at(lock, RLK_NEVER);
 	return true;
 }

@@ -8,7 +8,7 @@
 struct rlk_cluster;
 struct rlk_lock;
 
-/* While a node has this many unanswered requests, waiting locks ask nothing. */
+/* A node with this many unanswered requests does not keep up. */
 #define RLK_PACE_MOST 512
 
 /* The lock, which is between two rounds, wants to ask all nodes. True: other locks want that, too,

@@ -77,14 +77,15 @@ struct rlk_acquiring {
 	uint32_t may_notify;	     /* Nodes that refused, and may notify us yet. */
 	uint32_t notified;	     /* Nodes that have notified us. */
 	uint32_t refusers;	     /* Nodes that have refused since taken.c last looked. */
+	uint32_t refused;	     /* Nodes that had another key when they were last asked. */
 	uint8_t probe_node;
-	bool probe_first;	     /* The last round began with the probe node. */
+	uint8_t probes;		     /* Consecutive rounds that have asked only that node. */
 	bool probe_open;	     /* It has not answered, so no other node is asked yet. */
 	uint8_t false_notifications; /* Notifications that came to nothing. */
 	uint8_t fence_retries;	     /* Attempts repeated at once for another fencing token. */
-	bool retries;		     /* The first attempt is over. */
+	bool retries;		     /* The first attempt is over, with its repeats. */
 	bool left_queues;	     /* It has left the nodes' queues: a vote is next. */
-	bool preferred;		     /* Came back at once, with most votes of a split. */
+	uint8_t repeats;	     /* Consecutive rounds that have shown nothing: retries.c. */
 	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
 	bool held_back;		     /* It begins no attempt for now: taken.c. */
 	bool blind;		     /* It is held back because the holder cannot be read. */
@@ -152,6 +153,14 @@ static inline bool rlk_lock_wants(const struct rlk_lock *lock)
 {
 	return lock->state == RLK_QUEUED || lock->state == RLK_ACQUIRING ||
 	       lock->state == RLK_PAUSING || lock->state == RLK_WAITING;
+}
+
+/* When its wait ends. The first attempt is always finished, with its repeats. */
+static inline uint64_t rlk_lock_wait_end_us(const struct rlk_lock *lock)
+{
+	return lock->acquiring.repeats != 0 && !lock->acquiring.retries
+		       ? RLK_NEVER
+		       : lock->acquiring.deadline_us;
 }
 
 /* Does it renew a lease of another process, which is not known yet to be ours? */

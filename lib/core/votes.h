@@ -52,6 +52,8 @@ uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock);
 bool rlk_votes_wait_for_rest(struct rlk_lock *lock);
 /* The acquire ends with REDLOCK_ENOQUORUM: note what is known of the nodes that have not voted. */
 void rlk_votes_explain_outage(struct rlk_lock *lock);
+/* Complete the votes with what is known of the nodes that the last round has not heard from. */
+void rlk_votes_explain_refusal(struct rlk_lock *lock);
 /* Outside a round: report @kind as the reason why the node has no vote. RLK_YES: its present state
  * is the reason, if there is any. */
 void rlk_votes_explain_node(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind);

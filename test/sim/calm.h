@@ -8,6 +8,8 @@
 
 #define CALM_WORKERS_MAX 10
 #define CALM_JOBS_MAX 4
+/* How much the rate of a client's clock differs from the world's. */
+#define CALM_CLOCK_PPM UINT64_C(100)
 
 enum calm_outage {
 	CALM_NONE,

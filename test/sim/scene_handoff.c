@@ -198,8 +198,8 @@ TEST(a_lease_that_ends_while_it_is_handed_over_is_no_outage)
 	scene_let_go(first);
 	ck_assert_int_eq(second->core->state, RLK_ACQUIRING);
 	sim_run(20 * MS);
-	ck_assert_uint_eq(second->told[RLK_ACQUIRED], 1);
-	ck_assert_int_eq(second->status[RLK_ACQUIRED], REDLOCK_ETIMEDOUT);
+	ck_assert(sim_held(second));
+	ck_assert_uint_eq(second->core->attempts, 2);
 }
 
 /* Node 0 forgets unnoticed, and is given the key again by the holder. Inside its guard that is no

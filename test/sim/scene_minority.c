@@ -151,7 +151,9 @@ TEST(a_report_has_every_refusal_whichever_round_came_last)
 		lock = scene_lock(alice);
 		ck_assert_int_eq(sim_acquired(lock, wait_ms),
 				 wait_ms == 0 ? REDLOCK_EHELD : REDLOCK_ETIMEDOUT);
-		ck_assert_uint_eq(scene_votes(lock, REDLOCK_VOTE_HELD), 3);
+		for (unsigned i = 0; i < 3; i++) {
+			ck_assert_int_eq(lock->core->votes[i].vote, REDLOCK_VOTE_HELD);
+		}
 	}
 }
 
@@ -173,20 +175,6 @@ TEST(a_try_on_connections_that_died_silently_gets_a_round_on_new_ones)
 		ck_assert(sim_held(first));
 		ck_assert_uint_eq(first->core->attempts, 2);
 	}
-}
-
-TEST(a_try_during_an_outage_fails_after_one_round_on_new_connections)
-{
-	struct sim_lock *lock;
-
-	scene(3);
-	impair("hho");
-	lock = scene_lock(alice);
-	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
-	ck_assert_uint_eq(lock->core->attempts, 2);
-	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 1050 * MS);
-	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
-	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 5 * MS);
 }
 
 TEST(acquires_do_not_crowd_out_a_renewal)

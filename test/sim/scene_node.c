@@ -27,7 +27,7 @@ TEST(a_node_that_was_silent_is_not_asked_until_it_answers)
 	ck_assert_uint_eq(sim->servers[0].asked[RLK_OP_ACQUIRE], 2);
 }
 
-TEST(nor_does_a_silent_majority_cost_the_node_timeout_twice)
+TEST(a_silent_majority_costs_one_round_on_new_connections_and_then_nothing)
 {
 	struct sim_lock *lock;
 
@@ -35,7 +35,8 @@ TEST(nor_does_a_silent_majority_cost_the_node_timeout_twice)
 	scene_pause(0, 3);
 	lock = scene_lock(alice);
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
-	ck_assert_uint_eq(scene_took_us(lock, RLK_ACQUIRED), 500 * MS);
+	ck_assert_uint_eq(lock->core->attempts, 2);
+	ck_assert_uint_le(scene_took_us(lock, RLK_ACQUIRED), 1025 * MS);
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
 	ck_assert_uint_eq(scene_took_us(lock, RLK_ACQUIRED), 2 * MS);
 }
@@ -127,8 +128,9 @@ TEST(a_late_flush_gives_no_more_time_to_requests_that_left_before)
 
 	scene(3);
 	scene_pause(0, 3);
-	first = scene_lock(alice);
-	second = scene_other(alice);
+	/* With supplied tokens, there is no round on new connections. */
+	first = scene_ours(alice);
+	second = scene_lock_token(alice, "other", 10000);
 	ck_assert_int_eq(sim_acquire(first, 0), REDLOCK_OK);
 	sim_run(100 * MS);
 	ck_assert_int_eq(sim_acquire(second, 0), REDLOCK_OK);

@@ -10,6 +10,12 @@ static void break_late(unsigned from, unsigned to, uint64_t late_us)
 	scene_break(from, to);
 }
 
+static void cancel_before_the_repeat(struct sim_lock *lock)
+{
+	scene_until(lock->core->state == RLK_PAUSING);
+	ck_assert_int_eq(sim_cancel(lock), 0);
+}
+
 TEST(a_key_whose_answer_was_lost_is_released_after_reconnecting)
 {
 	struct sim_lock *lock;
@@ -19,7 +25,7 @@ TEST(a_key_whose_answer_was_lost_is_released_after_reconnecting)
 	ck_assert_int_eq(sim_acquire(lock, 0), 0);
 	ck_assert_uint_eq(scene_keys_after(1500), 5); /* And the answers are on their way. */
 	scene_break(0, 3);
-	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	cancel_before_the_repeat(lock);
 	ck_assert_uint_eq(scene_keys_after(300 * MS), 0);
 }
 
@@ -52,7 +58,7 @@ TEST(a_key_that_is_set_after_its_release_is_released_again)
 		ck_assert_int_eq(sim_acquire(lock, 0), 0);
 		sim_run(500);
 		break_late(0, 3, late_ms[i] * MS);
-		ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+		cancel_before_the_repeat(lock);
 		ck_assert_uint_eq(scene_keys_after(late_ms[i] * MS - 10 * MS), 0);
 		ck_assert_uint_ge(sim->servers[0].asked[RLK_OP_RELEASE], 1);
 		ck_assert_uint_eq(scene_keys_after(12 * MS), 3); /* They delivered. */

@@ -85,11 +85,11 @@ static const struct {
 	{"ee...", "eeyyy", REDLOCK_OK, 2},
 	{"ttt..", "ttt--", REDLOCK_EHELD, 2},
 	/* Had it been free, three would have been enough: it is asked once more. */
-	{"tdd..", "t----", REDLOCK_EHELD, 4},
+	{"tdd..", "tdd--", REDLOCK_EHELD, 4},
 	{"tddd.", "tdddy", REDLOCK_ENOQUORUM, 2},
 	{"ddd..", "dddyy", REDLOCK_ENOQUORUM, 2},
-	{"hhh..", "hhhyy", REDLOCK_ENOQUORUM, 500},
-	{"dddhh", "dddhh", REDLOCK_ENOQUORUM, 20}, /* A report of an outage does not wait long. */
+	{"hhh..", "hhhyy", REDLOCK_ENOQUORUM, 1020}, /* Once more, on new connections. */
+	{"dddhh", "dddhh", REDLOCK_ENOQUORUM, 20},   /* A report of an outage does not wait long. */
 };
 
 TEST(an_attempt_ends_as_soon_as_it_is_decided_and_says_why)
@@ -105,7 +105,7 @@ TEST(an_attempt_ends_as_soon_as_it_is_decided_and_says_why)
 		sim_run(5 * MS);
 		lock = scene_lock(alice);
 		ck_assert_int_eq(sim_acquired(lock, 0), attempts[i].status);
-		ck_assert_uint_eq(scene_took_us(lock, RLK_ACQUIRED), attempts[i].took_ms * MS);
+		ck_assert_uint_eq(scene_took_us(lock, RLK_ACQUIRED) / MS, attempts[i].took_ms);
 		ck_assert_str_eq(votes(lock), attempts[i].votes);
 		sim_run(5 * MS);
 		for (j = 0; j < 5; j++) { /* A clean refusal needs no release. */
@@ -188,7 +188,8 @@ TEST(an_even_number_of_nodes_settles_when_half_are_gone)
 			lock = scene_lock(alice);
 			ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_ENOQUORUM);
 			ck_assert_uint_le(scene_took_us(lock, RLK_ACQUIRED),
-					  quietly ? 500 * MS : 2 * MS);
+					  quietly ? 505 * MS : 6 * MS);
+			ck_assert_uint_eq(lock->core->attempts, 2);
 		}
 	}
 }
@@ -326,7 +327,9 @@ TEST(grants_that_come_when_the_lease_is_nearly_over_win_nothing)
 	scene_slow_answers(119 * MS, 0);
 	ck_assert_int_ne(sim_acquired(scene_lock_ttl(alice, 100), 0), REDLOCK_OK);
 	scene_slow_answers(1 * MS, 0);
-	lock = scene_lock_ttl(alice, 1000); /* Valid for 988 ms; the keys live for 1001. */
+	/* Valid for 988 ms; the keys live for 1001. Its token rules out a round on new connections.
+	 */
+	lock = scene_lock_token(alice, "ours", 1000);
 	for (i = 0; i < 80; i++) {
 		ck_assert_int_eq(sim_acquire(lock, 0), 0);
 		sim_run(0); /* The flush. */

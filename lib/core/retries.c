@@ -1,0 +1,246 @@
+/* retries.c - whether and when a lost round is followed by another.
+ *
+ * There is one rule: a round is *repeated* if the nodes that might grant the lock now are a quorum.
+ * Such a round has shown neither a holder nor an outage, so it is no answer for the program, even
+ * for one that does not wait. Otherwise the acquire fails, joins the queues, or backs off.
+ *
+ * The rule also lets a round give up on slow nodes. In a *tie*, a quorum has answered but is
+ * divided, and the competing clients block each other with their grants. Another round among the
+ * prompt nodes settles that sooner than a slow vote would. However, the refusals may be for a dead
+ * client's keys, so the last repeat waits for every vote. The pauses before it add up to more time
+ * than any rival takes to give up its side of a tie. */
+#include "early.h"
+#include "lock_parts.h"
+#include "parts.h"
+#include "validity.h"
+#include "votes.h"
+
+#define REPEATS_MAX 6
+#define SPLITS_MAX 3
+#define ALL_AT_ONCE_EVERY 4
+#define RELEASE_LOOK_US 1000
+
+/* ---- Repeating a round ----------------------------------------------------------------------- */
+
+/* Might the node grant the lock in a new round, unless it has refused? One that has failed gets
+ * another chance only if the cause is gone. */
+static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uint64_t now_us)
+{
+	const struct rlk_node *node = &lock->cluster->nodes[i];
+	const struct rlk_vote_note *note = &lock->votes[i];
+	bool is_supplied = lock->config.token_len > 0;
+
+	/* A supplied token could not be used on the new connection: see reuse.c. */
+	if (!rlk_node_may_vote(node, now_us)) {
+		return status == REDLOCK_ENOQUORUM && !is_supplied &&
+		       rlk_node_is_stale(node, lock->asked_us, now_us);
+	}
+	switch (note->vote) {
+	case REDLOCK_VOTE_UNREACHABLE:
+	case REDLOCK_VOTE_TIMED_OUT:
+		return node->lost_us >= lock->round.start_us;
+	case REDLOCK_VOTE_ERROR: /* It may only have had our last release to answer. */
+		return is_supplied && status == REDLOCK_EHELD && !note->failed &&
+		       note->fence == RLK_FENCE_FINE;
+	default:
+		return true;
+	}
+}
+
+/* Our grants may have turned away the very clients whose keys refused us, so that nobody has won.
+ * Locks that have time leave that to the queues, or to the one that came closest to a quorum. */
+static bool may_be_split(const struct rlk_lock *lock, bool will_queue, uint64_t now_us)
+{
+	const struct rlk_round *round = &lock->round;
+	struct rlk_lists needed = rlk_round_needed(round);
+	unsigned most = rlk_lists_agree(&needed, round->no) ? 1 : SPLITS_MAX;
+
+	if (now_us < lock->acquiring.deadline_us) {
+		most = !will_queue && rlk_lists_nearly_agree(&needed, round->yes);
+	}
+	return round->yes != 0 && lock->acquiring.repeats < most;
+}
+
+bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint64_t now_us)
+{
+	struct rlk_acquiring *acquiring = &lock->acquiring;
+	struct rlk_lists needed = rlk_early_needed(lock->cluster, now_us);
+	uint32_t hopeful = 0;
+	unsigned i;
+
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		hopeful |= (uint32_t)might_grant(lock, i, status, now_us) << i;
+	}
+	/* During an outage, even a quorum of refusals would be news. */
+	if (status == REDLOCK_EHELD && !may_be_split(lock, will_queue, now_us)) {
+		hopeful &= ~acquiring->refused;
+	}
+	if ((status != REDLOCK_EHELD && status != REDLOCK_ENOQUORUM) ||
+	    acquiring->repeats == REPEATS_MAX ||
+	    (acquiring->retries && now_us >= acquiring->deadline_us) ||
+	    !rlk_lists_agree(&needed, hopeful)) {
+		acquiring->repeats = 0;
+		return false;
+	}
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		if ((hopeful >> i & 1) != 0 && lock->cluster->nodes[i].suspect) {
+			rlk_node_replace_connection(&lock->cluster->nodes[i], now_us);
+		}
+	}
+	acquiring->repeats++;
+	return true;
+}
+
+uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
+{
+	uint64_t most_us = 2 * rlk_nodes_patience_us(lock->cluster);
+	uint64_t limit_us = most_us >> (REPEATS_MAX - lock->acquiring.repeats);
+
+	if (lock->acquiring.repeats == 1 && status == REDLOCK_EHELD) {
+		return 0;
+	}
+	return rlk_pause_us(limit_us, limit_us, 0, &lock->cluster->random);
+}
+
+bool rlk_retries_may_probe(const struct rlk_lock *lock)
+{
+	if (lock->attempt->ticket.seq != 0) {
+		return false;
+	}
+	if (lock->acquiring.repeats == 0) {
+		return lock->acquiring.probes + 1 < ALL_AT_ONCE_EVERY;
+	}
+	return lock->acquiring.probes == 0 && lock->acquiring.repeats < REPEATS_MAX;
+}
+
+bool rlk_retries_break_tie(struct rlk_lock *lock)
+{
+	const struct rlk_round *round = &lock->round;
+	uint64_t until_us;
+
+	if (lock->acquiring.repeats == REPEATS_MAX || lock->acquiring.confirm_until_us != 0 ||
+	    !rlk_round_is_enough(round, (round->yes | round->no) & ~rlk_fence_out_of_reach(lock))) {
+		return false;
+	}
+	until_us = rlk_nodes_prompt_until_us(lock->cluster, rlk_round_open_votes(round));
+	if (rlk_now(lock->cluster) >= until_us) {
+		return true;
+	}
+	rlk_lock_wake_at(lock, until_us);
+	return false;
+}
+
+/* ---- Supplied tokens: a node is not asked until it has answered the last release ------------- */
+
+bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
+{
+	const struct rlk_cluster *cluster = lock->cluster;
+	uint32_t behind = 0;
+	unsigned i;
+
+	for (i = 0; lock->config.token_len > 0 && i < cluster->node_count; i++) {
+		const struct rlk_node *node = &cluster->nodes[i];
+
+		behind |= (uint32_t)(!node->suspect && node->first != NULL &&
+				     node->first->asked_us <= lock->decided_us)
+			  << i;
+	}
+	if (behind == 0 || (lock->acquiring.repeats < REPEATS_MAX &&
+			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
+		return false;
+	}
+	rlk_lock_wake_at(lock, rlk_later(now_us, RELEASE_LOOK_US));
+	return true;
+}
+
+bool rlk_retries_came_too_soon(const struct rlk_lock *lock)
+{
+	uint32_t healthy, unasked = 0;
+	unsigned i;
+
+	if (lock->config.token_len == 0 || lock->acquiring.last_status != REDLOCK_EHELD) {
+		return false;
+	}
+	healthy = rlk_nodes_voters(lock->cluster, rlk_now(lock->cluster));
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		healthy &= ~((uint32_t)lock->votes[i].failed << i);
+		unasked |= (uint32_t)(lock->votes[i].vote == REDLOCK_VOTE_ERROR) << i;
+	}
+	return (healthy & unasked & lock->round.fault) != 0 &&
+	       rlk_round_is_enough(&lock->round, healthy);
+}
+
+/* ---- Backing off ----------------------------------------------------------------------------- */
+
+void rlk_retries_drop_query(struct rlk_lock *lock)
+{
+	if (lock->acquiring.query != NULL) {
+		rlk_attempt_leave(lock->acquiring.query);
+		lock->acquiring.query = NULL;
+	}
+}
+
+/* Waiting longer than the other lease lasts would be wasted. */
+static void heard_remaining(void *owner, unsigned node, const struct rlk_request *request,
+			    const struct rlk_answer *answer)
+{
+	struct rlk_lock *lock = owner;
+	uint64_t free_us, now_us;
+
+	(void)request;
+	if (lock->state != RLK_PAUSING || answer->kind != RLK_VALUE || answer->remaining_ms < 0) {
+		return;
+	}
+	rlk_votes_note_remaining(lock, node, answer->remaining_ms);
+	free_us = rlk_votes_free_again_us(lock);
+	now_us = rlk_now(lock->cluster);
+	if (free_us != RLK_NEVER && rlk_later(now_us, free_us) < lock->alarm.at_us) {
+		rlk_lock_wake_at(lock, rlk_later(now_us, free_us));
+	}
+}
+
+static void ask_remaining(struct rlk_lock *lock)
+{
+	uint64_t now_us;
+	unsigned i;
+
+	if (lock->round.no == 0) {
+		return;
+	}
+	lock->acquiring.query =
+		rlk_attempt_new(lock->cluster, lock->name, lock->config.ttl_ms, NULL, 0);
+	if (lock->acquiring.query == NULL) {
+		return; /* Then the pause is a guess. */
+	}
+	lock->acquiring.query->owner = lock;
+	lock->acquiring.query->heard = heard_remaining;
+	now_us = rlk_now(lock->cluster);
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		/* Do not ask a node that refused only the fencing token: the answer would replace
+		 * that reason in the report. */
+		if (lock->votes[i].vote == REDLOCK_VOTE_HELD) {
+			rlk_attempt_ask(lock->acquiring.query, i, RLK_OP_REMAINING, 0, now_us);
+		}
+	}
+}
+
+/* Does a refusal say how long the other lease lasts? It does for a reader and for several
+ * resources; other locks have to ask. */
+static bool is_told(const struct rlk_lock *lock)
+{
+	return lock->config.shared || rlk_is_several(lock->name);
+}
+
+void rlk_retries_back_off(struct rlk_lock *lock, uint64_t now_us)
+{
+	uint64_t pause_us = rlk_lock_backoff_us(lock);
+	uint64_t free_us = is_told(lock) ? rlk_votes_free_again_us(lock) : RLK_NEVER;
+
+	lock->way = REDLOCK_WAY_PAUSES;
+	lock->acquiring.retries = true;
+	lock->acquiring.fence_retries = 0;
+	rlk_lock_wake_at(lock, rlk_later(now_us, pause_us < free_us ? pause_us : free_us));
+	if (!is_told(lock)) {
+		ask_remaining(lock);
+	}
+}
