@@ -105,6 +105,10 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 {
 	switch (answer->kind) {
 	case RLK_YES:
+		if (lock->round.no != 0 && !request->late &&
+		    rlk_round_retract_no(&lock->round, node)) {
+			lock->votes[node] = (struct rlk_vote_note){.remaining_ms = -1};
+		}
 		rlk_votes_note_ours(lock, node, REDLOCK_VOTE_GRANTED, request);
 		break;
 	case RLK_NO:
@@ -235,6 +239,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 		rlk_node_queue_patience_over(lock);
 	}
 	if (lock->acquiring.confirm_until_us == 0 && !lock->acquiring.probe_open) {
+		rlk_retries_ask_refusers(lock, now_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 		step = rlk_acquire_decide(lock);
 	}

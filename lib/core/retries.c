@@ -7,8 +7,9 @@
  * The rule also lets a round give up on slow nodes. In a *tie*, a quorum has answered but is
  * divided, and the competing clients block each other with their grants. Another round among the
  * prompt nodes settles that sooner than a slow vote would. However, the refusals may be for a dead
- * client's keys, so the last repeat waits for every vote. The pauses before it add up to more time
- * than any rival takes to give up its side of a tie. */
+ * client's keys, so the last repeat waits for every vote, and meanwhile keeps asking the nodes that
+ * refused. The pauses before it add up to more time than any rival takes to give up its side of a
+ * tie. */
 #include "early.h"
 #include "lock_parts.h"
 #include "parts.h"
@@ -118,8 +119,13 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	const struct rlk_round *round = &lock->round;
 	uint64_t until_us;
 
-	if (lock->acquiring.repeats == REPEATS_MAX || lock->acquiring.confirm_until_us != 0 ||
+	if (lock->acquiring.confirm_until_us != 0 ||
 	    !rlk_round_is_enough(round, (round->yes | round->no) & ~rlk_fence_out_of_reach(lock))) {
+		return false;
+	}
+	if (lock->acquiring.repeats == REPEATS_MAX) {
+		rlk_lock_wake_at(lock, rlk_later(rlk_now(lock->cluster),
+						 rlk_nodes_patience_us(lock->cluster)));
 		return false;
 	}
 	until_us = rlk_nodes_prompt_until_us(lock->cluster, rlk_round_open_votes(round));
@@ -128,6 +134,20 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	}
 	rlk_lock_wake_at(lock, until_us);
 	return false;
+}
+
+void rlk_retries_ask_refusers(struct rlk_lock *lock, uint64_t now_us)
+{
+	unsigned i;
+
+	for (i = 0; lock->acquiring.repeats == REPEATS_MAX && i < lock->cluster->node_count; i++) {
+		/* After anything but a clean refusal, the key may be set, and must stay claimed. */
+		if (lock->votes[i].vote == REDLOCK_VOTE_HELD &&
+		    lock->attempt->claims[i].state == RLK_CLAIM_NONE) {
+			rlk_attempt_ask(lock->attempt, i, RLK_OP_ACQUIRE, lock->round.serial,
+					now_us);
+		}
+	}
 }
 
 /* ---- Supplied tokens: a node is not asked until it has answered the last release ------------- */

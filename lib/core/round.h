@@ -123,6 +123,15 @@ static inline enum rlk_verdict rlk_round_vote(struct rlk_round *round, unsigned 
 	return round->verdict;
 }
 
+/* Let a node that has refused vote again, unless the round is decided. Returns whether it may. */
+static inline bool rlk_round_retract_no(struct rlk_round *round, unsigned node)
+{
+	uint32_t bit = round->verdict == RLK_VOTING ? round->no & UINT32_C(1) << node : 0;
+
+	round->no &= ~bit;
+	return bit != 0;
+}
+
 /* Nodes that have not voted yet. */
 static inline uint32_t rlk_round_open_votes(const struct rlk_round *round)
 {

@@ -139,6 +139,18 @@ TEST(a_slow_vote_counts_if_a_leftover_key_is_in_the_way)
 	}
 }
 
+TEST(a_round_that_waits_for_a_slow_vote_notices_that_the_leftover_key_is_gone)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	impair("ooh");
+	scene_taken(0, 1, 200);
+	lock = scene_holding(scene_lock(alice));
+	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 230 * MS);
+	ck_assert(scene_is_full(lock));
+}
+
 TEST(a_report_has_every_refusal_whichever_round_came_last)
 {
 	for (uint64_t wait_ms = 0; wait_ms < 60; wait_ms++) {

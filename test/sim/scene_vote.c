@@ -327,8 +327,7 @@ TEST(grants_that_come_when_the_lease_is_nearly_over_win_nothing)
 	scene_slow_answers(119 * MS, 0);
 	ck_assert_int_ne(sim_acquired(scene_lock_ttl(alice, 100), 0), REDLOCK_OK);
 	scene_slow_answers(1 * MS, 0);
-	/* Valid for 988 ms; the keys live for 1001. Its token rules out a round on new connections.
-	 */
+	/* Valid for 988 ms; the keys live for 1001. Its token rules out a second round. */
 	lock = scene_lock_token(alice, "ours", 1000);
 	for (i = 0; i < 80; i++) {
 		ck_assert_int_eq(sim_acquire(lock, 0), 0);
