@@ -63,8 +63,8 @@
 // An error message contains the name of the lock, the reason, and each server's answer. Use errors.Is to distinguish
 // the reasons:
 //
-//   - [ErrHeld]: another client holds the lock, so the work has not started. Leave the work to that client, or try
-//     again later.
+//   - [ErrHeld]: another client holds the lock or was competing for it, so the work has not started. Try again
+//     later. Only with UnlessHeld does this prove that another client got the lock.
 //   - context.DeadlineExceeded: the deadline or Options.Wait has passed. If another client held the lock until then,
 //     the error also matches ErrHeld (except with UnlessHeld). It does not match ErrHeld if the deadline passed while
 //     Do was running the work.

@@ -19,8 +19,8 @@ declare global {
  */
 export type RedlockErrorCode =
   /**
-   * Another client holds the lock, and `wait` was 0 or `unlessHeld` was set. Leave the work to that
-   * client, or try again later.
+   * Another client holds the lock or was competing for it, and `wait` was 0 or `unlessHeld` was
+   * set. Try again later. Only with `unlessHeld` does this prove that another client got the lock.
    */
   | 'EHELD'
   /**

@@ -176,8 +176,10 @@ extern "C" {
  * following negative codes. Where a function fills in a struct redlock_error, its text gives the
  * details.
  *
- *   REDLOCK_EHELD         Another owner holds the lock, and the program chose not to wait. Leave
- *                         the work to that owner, or try again later.
+ *   REDLOCK_EHELD         Another owner's keys were in the way, and the program chose not to wait.
+ *                         This alone does not prove that anyone holds the lock, because the keys
+ *                         may belong to a competing attempt that fails too. Try again later, or
+ *                         use the option unless_held to leave work to another owner.
  *   REDLOCK_ETIMEDOUT     Another owner still held the lock when the wait timed out. If the lock
  *                         never becomes free, run "redlock status NAME" to see who holds it.
  *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Other clients may still be able
@@ -786,7 +788,8 @@ struct redlock_options {
 	/* The maximum delay before the client reconnects to a node. A delay is cut short when the
 	 * client loses its quorum or a renewal fails. Default: 5000. */
 	uint32_t reconnect_max_ms;
-	/* The maximum number of unanswered requests per node. Default: 65536. */
+	/* The maximum number of unanswered requests per node. Beyond it, the node is only asked to
+	 * renew and release the keys that it may have. Default: 65536. */
 	uint32_t max_in_flight;
 	/* The mode of the restart guard, which determines when new and restarted nodes may vote.
 	 * Default: REDLOCK_GUARD_ON. */
@@ -1926,10 +1929,14 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
 /**
  * Acquires the lock, waiting up to @wait_ms milliseconds for it to become available.
  *
- * If @wait_ms is 0, the client makes one attempt, and a second one if the first was granted by some
- * nodes but not by a quorum. With REDLOCK_WAIT_FOREVER, it waits until the lock is acquired or
- * redlock_cancel() is called. The first attempt always runs to completion, even if it takes longer
- * than @wait_ms.
+ * If @wait_ms is 0, the client makes one attempt. With REDLOCK_WAIT_FOREVER, it waits until the
+ * lock is acquired or redlock_cancel() is called. An attempt that shows neither a holder nor an
+ * outage is repeated up to six times, for example if competing clients have split the votes. The
+ * first attempt and its repeats always run to completion, even if they take longer than @wait_ms.
+ *
+ * If too few nodes answer on existing connections, the attempt is repeated once on new ones, unless
+ * the lock has a caller-supplied token. An outage is therefore reported after about two node
+ * timeouts, or three if the nodes accept the new connections just in time.
  *
  * In each attempt, the client sends a request with a new owner token to all nodes in parallel, and
  * decides as soon as their answers are conclusive. If another owner holds the lock, the client

@@ -16,7 +16,8 @@ See help(redlock.Client) for the client options, and help(redlock.Client.lock) f
 Errors
     These exceptions derive from redlock.Error. Their messages explain the cause.
 
-    Held       Another client holds the lock. Leave the work to that client, or try again later.
+    Held       Another client holds the lock, or was competing for it. Try again later. Only with
+               unless_held does this prove that another client got the lock.
     NoQuorum   Too few servers can vote, for example because they are unreachable. Other clients
                may still be able to get the lock. Alert an operator, and run `redlock status`.
     Mismatch   Other clients use different servers, a different key_format or a different max_ttl,

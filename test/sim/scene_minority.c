@@ -151,6 +151,21 @@ TEST(a_round_that_waits_for_a_slow_vote_notices_that_the_leftover_key_is_gone)
 	ck_assert(scene_is_full(lock));
 }
 
+TEST(the_next_local_waiter_does_not_wait_for_the_status_of_a_release)
+{
+	struct sim_lock *first, *second;
+
+	scene_new(3);
+	sim->config.hand_max = 0;
+	scene_enter();
+	scene_taken(0, 1, 2);
+	first = scene_holding(scene_lock(alice));
+	second = scene_waiting(scene_lock(alice));
+	impair("ooh");
+	scene_let_go(first);
+	ck_assert_uint_le(scene_until_had_us(second), 5 * MS);
+}
+
 TEST(a_report_has_every_refusal_whichever_round_came_last)
 {
 	for (uint64_t wait_ms = 0; wait_ms < 60; wait_ms++) {
