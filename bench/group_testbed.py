@@ -7,7 +7,7 @@ from typing import Any
 
 from testbed import ROOT, Failure
 
-sys.path.insert(0, str(ROOT / "test/support"))
+sys.path.append(str(ROOT / "test/support"))
 from groups import TAGS, Cluster, SentinelGroup, facts  # noqa: E402
 from servers import INCARNATION  # noqa: E402
 

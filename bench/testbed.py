@@ -14,7 +14,7 @@ from typing import Any
 from output import note
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "test/support"))
+sys.path.append(str(ROOT / "test/support"))  # Last, because it has a relay.py too.
 from free_ports import free_ports  # noqa: E402
 from servers import (  # noqa: E402
     NODES, Proxy, ServerError, Servers, make_certs, program, tls_settings, volatile_servers,
