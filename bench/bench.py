@@ -30,6 +30,7 @@ from compare_groups import groups, shards
 from compare_libraries import busy, libraries
 from compare_python import python, waiting
 from failover_outage import failover
+from minority import minority
 from saturation import saturation
 from spread import Series
 from tables import (
@@ -401,8 +402,8 @@ def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
 TABLES = {
     each.__name__: each
     for each in (
-        latency, tls, peers, etcd, busy, python, waiting, conditions, picture, steps, contend,
-        saturation, growth,
+        latency, tls, peers, etcd, busy, python, waiting, conditions, picture, minority, steps,
+        contend, saturation, growth,
     )
 }  # fmt: skip
 MODES = {

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 from testbed import Figures, converse
 
@@ -71,9 +72,11 @@ def hand_overs_us(turns: list[Turn]) -> list[int]:
     return took
 
 
-def compete(command: list[str], processes: int) -> Figures:
-    """The median of all processes together; there is none if no worker had to wait."""
-    ready = threading.Barrier(processes, timeout=PATIENCE_S)
+def take_turns(
+    command: list[str], processes: int, on_begin: Callable[[], None] | None = None
+) -> list[Turn]:
+    """Start the processes together, and return the turns of all their workers."""
+    ready = threading.Barrier(processes, on_begin, PATIENCE_S)
 
     def all_begin() -> None:
         ready.wait()
@@ -82,6 +85,11 @@ def compete(command: list[str], processes: int) -> Figures:
         turns: list[Turn] = converse(command, {"begin": all_begin})["turns"]
         return turns
 
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        took = hand_overs_us(list(itertools.chain(*pool.map(run, range(processes)))))
+    with concurrent.futures.ThreadPoolExecutor(processes) as pool:
+        return list(itertools.chain(*pool.map(run, range(processes))))
+
+
+def compete(command: list[str], processes: int) -> Figures:
+    """The median of all processes together; there is none if no worker had to wait."""
+    took = hand_overs_us(take_turns(command, processes))
     return {"handover_p50_us": statistics.median(took)} if took else {}

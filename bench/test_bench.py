@@ -20,6 +20,7 @@ os.environ["BENCH_BUILD"] = sys.argv[1]
 os.environ["REDLOCK_CONFIG"] = "/dev/null"
 import compare_etcd  # noqa: E402
 import instructions  # noqa: E402
+import minority  # noqa: E402
 import saturation  # noqa: E402
 from compare_libraries import play_script, scripts  # noqa: E402
 from contended_lock import hand_overs_us  # noqa: E402
@@ -81,6 +82,31 @@ def test_saturated_locks_and_semaphores_stay_within_their_limits(testbed: Testbe
             # Nothing comes sooner than the relay lets it through.
             assert figures["wait_max_us"] >= 1000 * saturation.ROUND_TRIP_MS, figures
             assert ("handover_trips" in figures) == (kind == "fenced"), figures
+
+
+def test_every_kind_of_lock_is_measured_beside_a_frozen_server(testbed: Testbed) -> None:
+    for load in minority.WORKLOADS:
+        for kind in minority.KINDS.keys() - {minority.REDSYNC}:
+            figures = minority.play(load, kind, 1, minority.FROZEN, testbed)
+            # Nothing comes sooner than the relay lets it through.
+            least_us = 1000 * load.round_trip_ms - 2 * load.jitter_us
+            assert figures[f"{load.step}_p50_us"] >= least_us, (kind, figures)
+
+
+def test_a_slow_and_a_frozen_server_are_compared_with_healthy_ones(_testbed: Testbed) -> None:
+    said = bench("report", "minority", "--quick", "--seconds", "1")
+    assert said.returncode == 0
+    rate, contention = tables(said.stdout)
+    for plain in rate[1:4], contention[1:4]:
+        assert tuple(row[1] for row in plain) == minority.CONDITIONS
+        assert all("×" in row[2] and "×" in row[3] for row in plain), plain
+
+
+def test_readers_may_overlap_with_each_other_but_not_with_a_writer(testbed: Testbed) -> None:
+    """They keep the lock for longer than its lease."""
+    command = [BENCH, "contend", *testbed.urls, "processes=2", "ttl_ms=200", "hold_ms=1000"]
+    assert converse([*command, "readers=1"], {})["overlaps"]
+    assert not converse([*command, "readers=2"], {})["overlaps"]
 
 
 def test_two_holders_at_once_are_seen(testbed):

@@ -23,7 +23,8 @@ struct contend_process {
 struct contend_shared {
 	atomic_uint ready;
 	atomic_ullong begin_ns; /* 0: not all are ready. */
-	/* The resource itself: it has room for one waiter, or for one per permit. */
+	/* The resource itself: it has room for one writer, all readers, or one holder per permit.
+	 */
 	atomic_uint inside;
 	atomic_ullong overlaps;
 	/* When it was released while others wanted it; 0: it was not. */

@@ -1,19 +1,16 @@
 /* contend_library.c - the waiters of one process with the library: they share a client, and each
- * has its own lock or semaphore handle. */
+ * has its own lock, which may be a permit of a semaphore. */
 #include <redlock/redlock.h>
-#include <redlock/semaphore.h>
 #include <stdlib.h>
 #include <uv.h>
 
 #include "contend.h"
 #include "library_session.h"
 
-/* A waiter has either a lock or a semaphore. */
 struct handle {
 	struct library_waiters *library;
 	uint32_t who;
 	struct redlock_lock *lock;
-	struct redlock_semaphore *semaphore;
 };
 
 struct library_waiters {
@@ -72,19 +69,10 @@ static void on_lock(struct redlock_lock *lock, int status, const struct redlock_
 	completed(handle, status);
 }
 
-static void on_permit(struct redlock_semaphore *semaphore, int status,
-		      const struct redlock_report *report, void *handle)
-{
-	(void)semaphore, (void)report;
-	completed(handle, status);
-}
-
 static void want(void *owner, uint32_t who)
 {
 	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
-	int rv = handle->lock ? redlock_acquire(handle->lock, REDLOCK_WAIT_FOREVER, on_lock, handle)
-			      : redlock_semaphore_acquire(handle->semaphore, REDLOCK_WAIT_FOREVER,
-							  on_permit, handle);
+	int rv = redlock_acquire(handle->lock, REDLOCK_WAIT_FOREVER, on_lock, handle);
 
 	if (rv != REDLOCK_OK) {
 		acquired(handle, rv);
@@ -94,8 +82,7 @@ static void want(void *owner, uint32_t who)
 static void leave(void *owner, uint32_t who)
 {
 	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
-	int rv = handle->lock ? redlock_release(handle->lock, on_lock, handle)
-			      : redlock_semaphore_release(handle->semaphore, on_permit, handle);
+	int rv = redlock_release(handle->lock, on_lock, handle);
 
 	if (rv != REDLOCK_OK) {
 		released(handle, rv);
@@ -106,11 +93,7 @@ static void stop(void *owner, uint32_t who)
 {
 	struct handle *handle = &((struct library_waiters *)owner)->handles[who];
 
-	if (handle->lock) {
-		redlock_cancel(handle->lock);
-	} else {
-		redlock_semaphore_cancel(handle->semaphore);
-	}
+	redlock_cancel(handle->lock);
 }
 
 /* ---- A process ------------------------------------------------------------------------------- */
@@ -140,19 +123,12 @@ static void run(struct library_waiters *library)
 
 static int open_handle(struct library_waiters *library, uint32_t who)
 {
-	const struct plan *plan = library->waiters.part->plan;
-	struct redlock_client *client = library->session.client;
+	const struct contend_part *part = library->waiters.part;
 	struct handle *handle = &library->handles[who];
-	struct redlock_lock_options options;
 
 	*handle = (struct handle){.library = library, .who = who};
-	if (plan->permits > 0) {
-		return redlock_semaphore_new(&handle->semaphore, client, CONTEND_RESOURCE,
-					     REDLOCK_TEXT, plan->permits, NULL);
-	}
-	redlock_lock_options_init(&options);
-	options.fence = plan->fence != 0;
-	return redlock_lock_new(&handle->lock, client, CONTEND_RESOURCE, REDLOCK_TEXT, &options);
+	return session_lock_new(&library->session, part->plan, CONTEND_RESOURCE, part->first + who,
+				&handle->lock);
 }
 
 bool contend_library(void *shared, void *data)
@@ -180,7 +156,6 @@ bool contend_library(void *shared, void *data)
 	run(&library);
 	for (i = 0; i < part->count; i++) {
 		redlock_lock_free(library.handles[i].lock);
-		redlock_semaphore_free(library.handles[i].semaphore);
 	}
 	session_close(&library.session);
 	waiters_close(&library.waiters);

@@ -132,14 +132,22 @@ static void end_wait(struct waiters *waiters, uint32_t who, uint64_t now)
 	}
 }
 
+/* How much room a holder takes. All readers fit into the room of one writer. */
+static uint32_t room_of(const struct waiters *waiters, uint32_t who)
+{
+	return waiters->part->first + who < waiters->part->plan->readers ? 1 : WAITERS_MAX;
+}
+
 void waiters_granted(struct waiters *waiters, uint32_t who)
 {
 	struct waiter *waiter = &waiters->all[who];
 	uint64_t now = now_ns();
 	uint64_t released_ns = atomic_exchange(&waiters->shared->released_ns, 0);
 	uint32_t permits = waiters->part->plan->permits;
+	uint32_t capacity = WAITERS_MAX * (permits > 0 ? permits : 1);
+	uint32_t room = room_of(waiters, who);
 
-	if (atomic_fetch_add(&waiters->shared->inside, 1) >= (permits > 0 ? permits : 1)) {
+	if (atomic_fetch_add(&waiters->shared->inside, room) + room > capacity) {
 		atomic_fetch_add(&waiters->shared->overlaps, 1);
 	}
 	waiter->state = WAITER_HOLDS;
@@ -173,7 +181,7 @@ static void leave(struct waiters *waiters, uint32_t who)
 		clamp(waiters, now_ns()) - clamp(waiters, waiters->all[who].granted_ns);
 	waiters->all[who].state = WAITER_LEAVES;
 	atomic_store(&waiters->shared->released_ns, wanted ? now_ns() : 0);
-	atomic_fetch_sub(&waiters->shared->inside, 1);
+	atomic_fetch_sub(&waiters->shared->inside, room_of(waiters, who));
 	waiters->leave(waiters->owner, who);
 }
 

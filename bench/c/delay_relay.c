@@ -1,10 +1,13 @@
 /* delay_relay.c - makes local servers seem far away, for hundreds of connections.
  *
- * usage: delay-relay ROUND_TRIP_US PORT...
+ * usage: delay-relay ROUND_TRIP_US JITTER_US PORT...
  *
  * It prints a port of its own for each port of 127.0.0.1, and runs until its input ends. The proxy
  * of the tests reads every connection whenever one has data, which would distort a measurement with
- * this many. Here the delay is the same for all data, so a single queue keeps it in order. */
+ * this many. Here all data waits in a single queue.
+ *
+ * Each direction takes half of the round trip, plus or minus up to JITTER_US. Without jitter, all
+ * servers see competing requests in the same order, so clients hardly ever split the votes. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdbool.h>
@@ -35,11 +38,12 @@ struct packet {
 static struct endpoint {
 	uint16_t server_port; /* 0 unless this is a listener. */
 	int peer;
-	bool shut; /* The end of the stream was passed on to it. */
+	uint64_t due_ns; /* Of its latest packet, which the next one must not overtake. */
+	bool shut;	 /* The end of the stream was passed on to it. */
 } endpoints[FDS_MAX];
 
 static struct packet *first, **tail = &first;
-static uint64_t delay_ns;
+static uint64_t delay_ns, jitter_ns;
 static int epoll, timer;
 
 static void require(bool ok, const char *what)
@@ -100,6 +104,24 @@ static void accept_client(int listener)
 	setsockopt(server, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 
+static void enqueue(struct endpoint *from, struct packet *packet)
+{
+	static unsigned seed;
+	uint64_t due_ns = now_ns() + delay_ns - jitter_ns;
+	struct packet **at = jitter_ns > 0 ? &first : tail;
+
+	due_ns += (uint64_t)rand_r(&seed) % (2 * jitter_ns + 1);
+	packet->due_ns = from->due_ns = due_ns > from->due_ns ? due_ns : from->due_ns;
+	while (*at && (*at)->due_ns <= packet->due_ns) {
+		at = &(*at)->next;
+	}
+	packet->next = *at;
+	*at = packet;
+	if (!packet->next) {
+		tail = &packet->next;
+	}
+}
+
 static void receive(int fd)
 {
 	static char bytes[READ_SIZE];
@@ -108,12 +130,10 @@ static void receive(int fd)
 	struct packet *packet = calloc(1, sizeof(*packet) + len);
 
 	require(packet != NULL, "allocate memory");
-	packet->due_ns = now_ns() + delay_ns;
 	packet->to = endpoints[fd].peer;
 	packet->len = len;
 	memcpy(packet->bytes, bytes, len);
-	*tail = packet;
-	tail = &packet->next;
+	enqueue(&endpoints[fd], packet);
 	if (len == 0) {
 		epoll_ctl(epoll, EPOLL_CTL_DEL, fd, NULL);
 	}
@@ -182,8 +202,8 @@ int main(int argc, char **argv)
 {
 	struct rlimit files;
 
-	if (argc < 3) {
-		fputs("usage: delay-relay ROUND_TRIP_US PORT...\n", stderr);
+	if (argc < 4) {
+		fputs("usage: delay-relay ROUND_TRIP_US JITTER_US PORT...\n", stderr);
 		return EXIT_FAILURE;
 	}
 	/* The usual soft limit of 1,024 is too low for 100 clients of five servers. */
@@ -192,11 +212,12 @@ int main(int argc, char **argv)
 		setrlimit(RLIMIT_NOFILE, &files);
 	}
 	delay_ns = strtoull(argv[1], NULL, 10) * 1000 / 2;
+	jitter_ns = strtoull(argv[2], NULL, 10) * 1000;
 	epoll = epoll_create1(0);
 	timer = timerfd_create(CLOCK_MONOTONIC, 0);
 	watch(timer, (struct endpoint){0});
 	watch(STDIN_FILENO, (struct endpoint){0});
-	for (int i = 2; i < argc; i++) {
+	for (int i = 3; i < argc; i++) {
 		printf("%u\n", listen_for((uint16_t)strtoul(argv[i], NULL, 10)));
 	}
 	fflush(stdout);

@@ -3,7 +3,6 @@
 #include <redlock/redlock.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <uv.h>
 
 #include "alarm.h"
@@ -226,8 +225,8 @@ static bool make_slots(struct library_cycles *workload, const struct plan *plan)
 			slot->lock = workload->background.locks[i];
 		} else {
 			snprintf(name, sizeof(name), RESOURCE_NAME_FORMAT, 'o', i);
-			if (redlock_lock_new(&slot->lock, workload->session.client, name,
-					     strlen(name), NULL) != REDLOCK_OK) {
+			if (session_lock_new(&workload->session, plan, name, i, &slot->lock) !=
+			    REDLOCK_OK) {
 				return false;
 			}
 			workload->slot_count++;

@@ -52,6 +52,21 @@ int session_open(struct session *session, const struct plan *plan,
 	return -1;
 }
 
+int session_lock_new(struct session *session, const struct plan *plan, const char *name,
+		     uint32_t index, struct redlock_lock **lock)
+{
+	char second[RESOURCE_NAME_MAX + 2];
+	const struct redlock_resource names[] = {{name, REDLOCK_TEXT}, {second, REDLOCK_TEXT}};
+	struct redlock_lock_options options;
+
+	snprintf(second, sizeof(second), "%s:2", name);
+	redlock_lock_options_init(&options);
+	options.permits = plan->permits;
+	options.fence = plan->fence != 0;
+	options.shared = index < plan->readers;
+	return redlock_lock_new_all(lock, session->client, names, 1 + plan->two_names, &options);
+}
+
 static void on_inspected(struct redlock_client *client, int status,
 			 const struct redlock_inspection *inspection, void *data)
 {

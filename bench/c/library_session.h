@@ -27,6 +27,10 @@ void session_options(struct redlock_options *options, const struct plan *plan);
 int session_open(struct session *session, const struct plan *plan,
 		 const struct redlock_options *options, char *why, size_t why_len);
 
+/** Create a lock of the plan's kind. @index is its position among the locks of all processes. */
+int session_lock_new(struct session *session, const struct plan *plan, const char *name,
+		     uint32_t index, struct redlock_lock **lock);
+
 /** Run the loop until all nodes vote, for at most 20 s. What was asked of a node before has then
  * been answered. */
 bool session_settle(struct session *session);

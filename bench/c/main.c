@@ -59,6 +59,8 @@ static const struct {
 	{AT(absent), 0, NODES_MAX},
 	{AT(permits), 0, REDLOCK_PERMITS_MAX},
 	{AT(fence), 0, 1},
+	{AT(readers), 0, IN_FLIGHT_MAX},
+	{AT(two_names), 0, 1},
 	{AT(ramp_ms), 0, 3600000},
 };
 

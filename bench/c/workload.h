@@ -42,9 +42,12 @@ struct plan {
 	uint32_t hold_ms;
 	uint32_t think_min_ms; /* After a release, before it wants the lock again. */
 	uint32_t think_max_ms;
-	uint32_t permits; /* 0: the resource is a lock, not a semaphore. */
-	uint32_t fence;	  /* 1: the lock has fencing tokens. */
 	uint32_t ramp_ms; /* How long they compete before the measurement begins. */
+	/* The kind of lock that the library's cycles and waiters use. */
+	uint32_t permits;   /* 0: the resource is a lock, not a semaphore. */
+	uint32_t fence;	    /* 1: the lock has fencing tokens. */
+	uint32_t readers;   /* This many of the locks are readers. */
+	uint32_t two_names; /* 1: each lock also covers a second resource. */
 };
 
 /* How one contender is opened, put under load and closed. open() returns NULL with the reason in

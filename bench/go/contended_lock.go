@@ -14,12 +14,6 @@ import (
 
 // A lock that many want, as in ../nodejs/contended_lock.js.
 
-// How long a worker holds the lock, and within what time it wants the lock again.
-const (
-	holds  = 10 * time.Millisecond
-	thinks = 5 * time.Millisecond
-)
-
 // hold holds a lock, and has so many goroutines wait for it, until the process is ended.
 func hold(p plan) error {
 	peer, err := kinds[p.peer](p.nodes)
@@ -50,7 +44,7 @@ func moment() int64 {
 	return now.Nano() / 1000
 }
 
-func takeTurns(ctx context.Context, lock lock, until time.Time) ([]turn, error) {
+func takeTurns(ctx context.Context, p plan, lock lock, until time.Time) ([]turn, error) {
 	var turns []turn
 	for time.Now().Before(until) {
 		asked := moment()
@@ -58,12 +52,12 @@ func takeTurns(ctx context.Context, lock lock, until time.Time) ([]turn, error) 
 			return turns, fmt.Errorf("acquire: %w", err)
 		}
 		acquired := moment()
-		time.Sleep(holds)
+		time.Sleep(p.hold)
 		turns = append(turns, turn{asked, acquired, moment()})
 		if err := lock.release(); err != nil {
 			return turns, fmt.Errorf("release: %w", err)
 		}
-		time.Sleep(rand.N(thinks))
+		time.Sleep(p.thinkMin + rand.N(p.thinkMax-p.thinkMin+1))
 	}
 	return turns, nil
 }
@@ -93,7 +87,7 @@ func compete(p plan) (*competed, error) {
 	all := &competed{Turns: []turn{}}
 	for range p.concurrency {
 		running.Go(func() {
-			turns, err := takeTurns(ctx, peer.lock(p.resource), until)
+			turns, err := takeTurns(ctx, p, peer.lock(p.resource), until)
 			guard.Lock()
 			defer guard.Unlock()
 			all.Turns = append(all.Turns, turns...)

@@ -34,9 +34,9 @@ type told struct {
 	Slowest    []float64          `json:"slowest_us"` // Of the cycles that began in each interval.
 }
 
-// once acquires and releases.
-func once(ctx context.Context, lock lock) cycle {
-	c := cycle{start: time.Now()}
+// once acquires and releases. Its times count from start.
+func once(ctx context.Context, lock lock, start time.Time) cycle {
+	c := cycle{start: start}
 	if err := lock.acquire(ctx); err != nil {
 		c.err = fmt.Errorf("acquire: %w", err)
 	} else {
@@ -52,7 +52,7 @@ func once(ctx context.Context, lock lock) cycle {
 func work(ctx context.Context, lock lock, over *atomic.Bool) []cycle {
 	var cycles []cycle
 	for !over.Load() && ctx.Err() == nil {
-		c := once(ctx, lock)
+		c := once(ctx, lock, time.Now())
 		cycles = append(cycles, c)
 		if c.err != nil {
 			// A worker that fails at once must not do nothing else.
@@ -113,6 +113,35 @@ func measure(p plan) (*told, error) {
 	time.AfterFunc(grace, cancel)
 	running.Wait()
 	return tell(p, slices.Concat(cycles...), begin, end, cpu), nil
+}
+
+// measureAtRate starts cycles on a fixed schedule, and times each from when it was due.
+func measureAtRate(p plan) (*told, error) {
+	peer, err := kinds[p.peer](p.nodes)
+	if err != nil {
+		return nil, err
+	}
+	defer peer.close()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	schedule := func(phase string, length time.Duration) *told {
+		var running sync.WaitGroup
+		cycles := make([]cycle, int(length.Seconds()*float64(p.rate)))
+		cpu, begin := clientCPU(), time.Now()
+		for i := range cycles {
+			lock := peer.lock(fmt.Sprintf("bench:%s:%d:%d", phase, os.Getpid(), i))
+			due := begin.Add(time.Duration(i+1) * time.Second / time.Duration(p.rate))
+			time.Sleep(time.Until(due))
+			running.Go(func() { cycles[i] = once(ctx, lock, due) })
+		}
+		defer time.AfterFunc(grace, cancel).Stop()
+		running.Wait()
+		return tell(p, cycles, begin, time.Now(), clientCPU()-cpu)
+	}
+	schedule("warmup", p.warmup)
+	fmt.Println("begin")
+	fmt.Scanln() // As driver_wait() of c/driver_protocol.h.
+	return schedule("measured", p.measured), nil
 }
 
 func us(took time.Duration) float64 {

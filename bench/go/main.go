@@ -22,11 +22,15 @@ type plan struct {
 	peer        string
 	nodes       []string // host:port
 	concurrency int
+	rate        int // Cycles to start per second; 0: a closed loop.
 	warmup      time.Duration
 	measured    time.Duration
 	interval    time.Duration // Of a timeline; 0: none.
 	waiters     int           // For a lock that is held; -1: there is none.
 	resource    string        // That all compete for; "": each has its own.
+	hold        time.Duration // How long a worker holds that resource.
+	thinkMin    time.Duration // The shortest pause before it asks again.
+	thinkMax    time.Duration // The longest one.
 	busy        int           // Goroutines that compute while leases are renewed; 0: none.
 	allocate    bool          // They also allocate.
 	lease       time.Duration // Beside them.
@@ -37,11 +41,15 @@ func parseOptions() plan {
 	flag.StringVar(&p.peer, "peer", "redsync", "one of: "+strings.Join(kindNames(), " "))
 	nodes := flag.String("nodes", "", "host:port,...")
 	flag.IntVar(&p.concurrency, "in-flight", 1, "cycles in flight, each on its own resource")
+	flag.IntVar(&p.rate, "rate", 0, "start this many cycles per second, however many are in flight")
 	flag.DurationVar(&p.warmup, "warmup", time.Second/2, "not counted")
 	flag.DurationVar(&p.measured, "measured", 3*time.Second, "counted")
 	flag.DurationVar(&p.interval, "interval", 0, "tell the slowest cycle of each: 50ms")
 	flag.IntVar(&p.waiters, "waiters", -1, "hold a lock, and have so many wait for it, until KILL")
 	flag.StringVar(&p.resource, "resource", "", "all that are in flight compete for this one")
+	flag.DurationVar(&p.hold, "hold", 10*time.Millisecond, "with -resource: how long it is held")
+	flag.DurationVar(&p.thinkMin, "think-min", 0, "with -resource: the shortest pause")
+	flag.DurationVar(&p.thinkMax, "think-max", 5*time.Millisecond, "with -resource: the longest pause")
 	flag.IntVar(&p.busy, "busy", 0, "count lost leases beside so many computing goroutines")
 	flag.BoolVar(&p.allocate, "allocate", false, "with -busy: they also allocate")
 	flag.DurationVar(&p.lease, "lease", time.Second, "with -busy: the TTL")
@@ -62,6 +70,8 @@ func run(p plan) (any, error) {
 		return nil, hold(p)
 	case p.resource != "":
 		return compete(p)
+	case p.rate > 0:
+		return measureAtRate(p)
 	}
 	return measure(p)
 }
