@@ -23,6 +23,7 @@ struct redlock_lock *lock;
 static struct servers local_servers;
 static struct proxy *proxies[NODES];
 static redisContext *controls[NODES]; /* The test's own connections, which bypass the proxies. */
+static bool paused[NODES];
 static uv_loop_t loop;
 static struct redlock_client *client;
 static struct outcome outcome;
@@ -69,6 +70,15 @@ static char owner_on(size_t node)
 	}
 	freeReplyObject(reply);
 	return owner;
+}
+
+void rival_withdraws(void)
+{
+	for (size_t i = 0; i < NODES; i++) {
+		if (owner_on(i) == 'R') {
+			freeReplyObject(command(i, "DEL %s", key));
+		}
+	}
 }
 
 static const char *current_keys(void)
@@ -146,6 +156,20 @@ void hold_replies(void)
 	}
 }
 
+static bool holds_a_reply(void *proxy)
+{
+	return proxy_pending(proxy, PROXY_TO_CLIENT) > 0;
+}
+
+void wait_for_held_replies(void)
+{
+	for (size_t i = 0; i < NODES; i++) {
+		if (!paused[i]) {
+			loop_until(&loop, holds_a_reply, proxies[i], "the node has sent a reply");
+		}
+	}
+}
+
 void deliver_replies(const char *nodes)
 {
 	for (size_t i = 0; i < NODES; i++) {
@@ -155,18 +179,36 @@ void deliver_replies(const char *nodes)
 	}
 }
 
-static bool has_answered(void *node)
+void pause_node(size_t number)
+{
+	wait_for_replies(ALL_NODES);
+	paused[number - 1] = true;
+	proxy_hold(proxies[number - 1], PROXY_TO_SERVER, true);
+}
+
+void resume_node(size_t number)
+{
+	paused[number - 1] = false;
+	proxy_hold(proxies[number - 1], PROXY_TO_SERVER, false);
+}
+
+struct redlock_node_stats stats_of_node(size_t number)
 {
 	struct redlock_node_stats stats;
 
-	assert_status(redlock_client_node_stats(client, *(size_t *)node, &stats), REDLOCK_OK);
-	return stats.in_flight_now == 0;
+	assert_status(redlock_client_node_stats(client, number - 1, &stats), REDLOCK_OK);
+	return stats;
+}
+
+static bool has_answered(void *node)
+{
+	return stats_of_node(*(size_t *)node + 1).in_flight_now == 0;
 }
 
 void wait_for_replies(const char *nodes)
 {
 	for (size_t i = 0; i < NODES; i++) {
-		if (nodes[i] == 'x') {
+		if (nodes[i] == 'x' && !paused[i]) {
 			loop_until(&loop, has_answered, &i, "the node has answered all requests");
 		}
 	}
@@ -190,11 +232,21 @@ void block_for(unsigned ms)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
-void start_acquire(void)
+static void start_acquire_within(uint64_t wait_ms)
 {
 	outcome = (struct outcome){0};
-	assert_status(redlock_acquire(lock, 0, outcome_take, &outcome), REDLOCK_OK);
+	assert_status(redlock_acquire(lock, wait_ms, outcome_take, &outcome), REDLOCK_OK);
 	loop_turn(&loop); /* Sends the requests. */
+}
+
+void start_acquire(void)
+{
+	start_acquire_within(0);
+}
+
+void start_waiting_acquire(void)
+{
+	start_acquire_within(REDLOCK_WAIT_FOREVER);
 }
 
 void start_extend(void)
@@ -233,6 +285,79 @@ bool is_decided(void)
 uint64_t reported_validity_ms(void)
 {
 	return outcome.report.validity_ms;
+}
+
+const char *reported_refusals(void)
+{
+	static char marks[NODES + 1];
+
+	for (size_t i = 0; i < NODES; i++) {
+		marks[i] = outcome.nodes[i].vote == REDLOCK_VOTE_HELD ? 'R' : '-';
+	}
+	return marks;
+}
+
+/* ---- Batches of other locks ------------------------------------------------------------------ */
+
+static struct {
+	struct redlock_lock *lock;
+	struct outcome acquired, released;
+} batch[BATCH_SIZE];
+
+static uint64_t attempts(void)
+{
+	struct redlock_stats stats;
+
+	assert_status(redlock_client_stats(client, &stats), REDLOCK_OK);
+	return stats.attempts;
+}
+
+uint64_t start_batch(void)
+{
+	static unsigned serial;
+	uint64_t before = attempts();
+	char name[sizeof key + 16];
+
+	memset(batch, 0, sizeof batch);
+	for (size_t i = 0; i < BATCH_SIZE; i++) {
+		(void)snprintf(name, sizeof name, "%s:%u", key, serial++);
+		assert_status(redlock_lock_new(&batch[i].lock, client, name, REDLOCK_TEXT, NULL),
+			      REDLOCK_OK);
+		assert_status(redlock_acquire(batch[i].lock, REDLOCK_WAIT_FOREVER, outcome_take,
+					      &batch[i].acquired),
+			      REDLOCK_OK);
+	}
+	return attempts() - before;
+}
+
+void finish_batch(void)
+{
+	for (size_t i = 0; i < BATCH_SIZE; i++) {
+		loop_wait_for(&loop, &batch[i].acquired);
+		assert_status(batch[i].acquired.status, REDLOCK_OK);
+		assert_status(redlock_release(batch[i].lock, outcome_take, &batch[i].released),
+			      REDLOCK_OK);
+	}
+	for (size_t i = 0; i < BATCH_SIZE; i++) {
+		loop_wait_for(&loop, &batch[i].released);
+		assert_status(batch[i].released.status, REDLOCK_OK);
+		redlock_lock_free(batch[i].lock);
+	}
+	wait_for_replies(ALL_NODES);
+}
+
+size_t batch_keys(void)
+{
+	size_t count = 0;
+
+	wait_for_replies(ALL_NODES);
+	for (size_t i = 0; i < NODES; i++) {
+		redisReply *reply = command(i, "KEYS %s:*", key);
+
+		count += reply->elements;
+		freeReplyObject(reply);
+	}
+	return count;
 }
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
@@ -289,7 +414,6 @@ static void open_client(void)
 	}
 	status = redlock_client_new(&client, &loop, urls, NODES, &options, &error);
 	ck_assert_msg(status == REDLOCK_OK, "%s", error.text);
-	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");
 	assert_status(redlock_lock_new(&lock, client, key, REDLOCK_TEXT, NULL), REDLOCK_OK);
 }
 
@@ -299,10 +423,28 @@ static void close_client(void)
 	close_sync(&loop, client);
 }
 
-void apply_options(void)
+static bool is_connected(void *unused)
+{
+	(void)unused;
+	for (size_t i = 0; i < NODES; i++) {
+		if (!paused[i] && stats_of_node(i + 1).state != REDLOCK_NODE_UP) {
+			return false;
+		}
+	}
+	return true;
+}
+
+void restart_client(void)
 {
 	close_client();
 	open_client();
+	loop_until(&loop, is_connected, NULL, "the nodes that are not paused are connected");
+}
+
+void apply_options(void)
+{
+	restart_client();
+	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");
 }
 
 void fixture_setup(void)
@@ -311,9 +453,11 @@ void fixture_setup(void)
 	ck_assert_int_eq(uv_loop_init(&loop), 0);
 	redlock_options_init(&options);
 	options.ttl_ms = TTL_MS;
-	options.node_timeout_ms = options.connect_timeout_ms = LOOP_DEADLINE_MS;
+	/* A client that waits for a node to time out fails the test. */
+	options.node_timeout_ms = options.connect_timeout_ms = 2 * LOOP_DEADLINE_MS;
 	open_nodes();
 	open_client();
+	loop_until(&loop, all_nodes_vote, NULL, "all five nodes can vote");
 }
 
 /* Check itself prints nothing until all tests have run. */
@@ -330,6 +474,9 @@ static void print_passed(void)
 /* Check calls this only after a test has passed. */
 void fixture_teardown(void)
 {
+	for (size_t i = 0; i < NODES; i++) {
+		resume_node(i + 1);
+	}
 	deliver_replies(ALL_NODES);
 	close_client();
 	for (size_t i = 0; i < NODES; i++) {

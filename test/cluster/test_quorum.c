@@ -228,6 +228,102 @@ TEST(a_former_owner_cannot_extend_the_lock)
 }
 END_TEST
 
+/* ---- 7. The quorum sets the pace ------------------------------------------------------------- */
+
+/* The node timeout is longer than these tests, so a paused node counts as slow, and not as dead. */
+TEST(a_slow_node_delays_no_acquire_has_a_bounded_backlog_and_keeps_no_key)
+{
+	const uint64_t limit = 1024;
+
+	options.max_in_flight = (uint32_t)limit;
+	apply_options();
+	pause_node(1);
+	for (uint64_t locks = 0; locks < limit + BATCH_SIZE; locks += BATCH_SIZE) {
+		ck_assert_uint_eq(start_batch(), BATCH_SIZE);
+		finish_batch();
+	}
+	/* Only the releases of keys that were already requested may exceed the limit. */
+	ck_assert_uint_le(stats_of_node(1).in_flight_now, limit + BATCH_SIZE);
+
+	resume_node(1);
+	ck_assert_uint_eq(batch_keys(), 0);
+}
+END_TEST
+
+/* ---- 8. A tie is broken without a slow node -------------------------------------------------- */
+
+/* The lock and a rival get two votes each, so node 1 could decide. The rival then releases its
+ * partial grants, which the client can only find out by asking again. */
+static void assert_wins_a_tie_without_node_1(void (*start_operation)(void))
+{
+	rival_takes("-RR--");
+	hold_replies();
+	start_operation();
+	wait_for_held_replies();
+	wait_for_keys("-RRLL");
+	rival_withdraws();
+
+	deliver_replies("xxxxx");
+	assert_status(result(), REDLOCK_OK);
+
+	assert_status(release(), REDLOCK_OK);
+	resume_node(1);
+	assert_keys("-----");
+}
+
+TEST(a_try_breaks_a_tie_without_a_slow_node)
+{
+	pause_node(1);
+	assert_wins_a_tie_without_node_1(start_acquire);
+}
+END_TEST
+
+TEST(a_waiting_acquire_breaks_a_tie_without_a_slow_node)
+{
+	pause_node(1);
+	assert_wins_a_tie_without_node_1(start_waiting_acquire);
+}
+END_TEST
+
+TEST(a_new_client_breaks_a_tie_without_a_node_that_it_has_never_reached)
+{
+	pause_node(1);
+	restart_client();
+	assert_wins_a_tie_without_node_1(start_acquire);
+}
+END_TEST
+
+/* The keys of a dead rival look like a tie, but no number of rounds breaks it. */
+TEST(a_try_waits_for_a_slow_node_if_it_cannot_win_without_it)
+{
+	rival_takes("-RR--");
+	pause_node(1);
+	start_acquire();
+	run_for(500);
+	ck_assert(!is_decided());
+
+	resume_node(1);
+	assert_status(result(), REDLOCK_OK);
+	assert_keys("LRRLL");
+}
+END_TEST
+
+/* The grant arrives first, so that the refusals could be mistaken for a tie. */
+TEST(the_report_of_a_refusal_has_every_node_that_refused)
+{
+	rival_takes("RRR--");
+	pause_node(5);
+	hold_replies();
+	start_acquire();
+	deliver_replies("---x-");
+	wait_for_replies("---x-");
+
+	deliver_replies("xxx--");
+	assert_status(result(), REDLOCK_EHELD);
+	ck_assert_str_eq(reported_refusals(), "RRR--");
+}
+END_TEST
+
 int main(void)
 {
 	return sandbox_run(suite_of("Redlock", fixture_setup, fixture_teardown));
