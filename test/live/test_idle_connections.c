@@ -64,11 +64,20 @@ RIG_TEST(what_was_released_on_connections_that_have_vanished_is_free, rig_patien
 /* ---- Those that were not idle ---------------------------------------------------------------- */
 
 static unsigned ended;
+static bool vanish_after_login;
 
 static void hear(struct redlock_client *from, const char *line, void *data)
 {
 	(void)from, (void)data;
 	ended += strstr(line, "the server answers only on other connections") != NULL;
+	for (size_t i = 0; vanish_after_login && i < 3; i++) {
+		char up[32];
+
+		(void)snprintf(up, sizeof up, "node %zu: up", i + 1);
+		if (strstr(line, up) != NULL) {
+			proxy_forget(rig.proxies[i]);
+		}
+	}
 }
 
 static void rig_traced(void)
@@ -105,6 +114,56 @@ RIG_TEST(connections_that_vanish_while_a_lease_is_renewed_are_replaced, rig_trac
 	loop_until(&rig.loop, all_have_ended, NULL, "a new connection to each node");
 	rig_wait_up(rig.client, 3);
 	rig_give_back(lock);
+}
+
+static struct outcome try_on_vanished_connections(void)
+{
+	struct redlock_lock *lock = rig_lock(NAME);
+	struct outcome outcome;
+
+	rig_until_heard(rig.client);
+	for (size_t i = 0; i < 3; i++) {
+		proxy_forget(rig.proxies[i]);
+	}
+	if (acquire_sync(&rig.loop, lock, 0, &outcome) == REDLOCK_OK) {
+		rig_release(lock);
+	}
+	redlock_lock_free(lock);
+	return outcome;
+}
+
+RIG_TEST(a_try_on_connections_that_have_vanished_gets_a_round_on_new_ones, rig_traced)
+{
+	struct outcome outcome = try_on_vanished_connections();
+
+	ck_assert_int_eq(outcome.status, REDLOCK_OK);
+	ck_assert_uint_eq(outcome.report.attempts, 2);
+}
+
+static void assert_try_fails_within_two_rounds(void)
+{
+	struct outcome outcome = try_on_vanished_connections();
+
+	ck_assert_int_eq(outcome.status, REDLOCK_ENOQUORUM);
+	ck_assert_uint_le(outcome.report.attempts, 2);
+}
+
+/* Two servers hang, or all three. */
+RIG_TESTS(a_try_during_an_outage_gets_at_most_one_more_round, rig_traced, 2, 4)
+{
+	rig_hang((size_t)_i);
+	assert_try_fails_within_two_rounds();
+	rig_go_on((size_t)_i);
+}
+
+RIG_TEST(a_try_gets_no_third_round_if_the_new_connections_vanish_too, rig_traced)
+{
+	vanish_after_login = true;
+	assert_try_fails_within_two_rounds();
+	vanish_after_login = false;
+	for (size_t i = 0; i < 3; i++) {
+		proxy_cut(rig.proxies[i]);
+	}
 }
 
 /* ---- Servers that are slow, or full ---------------------------------------------------------- */
