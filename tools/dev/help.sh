@@ -153,6 +153,7 @@ Other modes, and what they measure:
                                        tasks waiting for one lock
 ./dev bench instructions [--update]    instructions per cycle (callgrind), compared with
                                        bench/instructions.json and with a build without TLS
+./dev bench report minority            each kind of lock beside a slow or frozen server
 ./dev bench report [--quick] [TABLE...]
                                        the tables in docs/benchmarks.md and bench/README.md, except
                                        those for Sentinel and Cluster; takes about half an hour
