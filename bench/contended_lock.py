@@ -15,7 +15,8 @@ from collections.abc import Callable
 from testbed import Figures, converse
 
 PATIENCE_S = 60  # For a process that does not begin.
-# When a worker asked for the lock, had it, and released it, in µs.
+# When a worker asked for the lock, had it, and released it, in µs. If it never got the lock:
+# when it asked, when it gave up, and 0.
 Turn = tuple[int, int, int]
 
 
@@ -91,5 +92,5 @@ def take_turns(
 
 def compete(command: list[str], processes: int) -> Figures:
     """The median of all processes together; there is none if no worker had to wait."""
-    took = hand_overs_us(take_turns(command, processes))
+    took = hand_overs_us([turn for turn in take_turns(command, processes) if turn[2]])
     return {"handover_p50_us": statistics.median(took)} if took else {}

@@ -14,7 +14,10 @@ from typing import NamedTuple
 from contended_lock import take_turns
 from relay import delayed_urls
 from saturation import backdate
-from tables import Length, Rows, add, cell, in_turns, print_table, whole, with_ratio
+from tables import (
+    Length, Rows, add, cell, in_turns, micros, print_table, whole, with_ratio,
+    without_empty_columns,
+)  # fmt: skip
 from testbed import (
     BENCH, PEERS, Failure, Figures, Moments, Testbed, converse, have_peers, hosts, local_testbed,
     play_peer,
@@ -77,9 +80,10 @@ def under_contention(turn: Turn) -> Figures:
         f"-measured={turn.seconds}s", f"-hold={HOLD_MS}ms", f"-think-min={THINK_MIN_MS}ms",
         f"-think-max={THINK_MAX_MS}ms",
     ], CLIENTS, turn.begin)  # fmt: skip
-    waits = sorted(acquired - asked for asked, acquired, _ in turns)
+    waits = sorted(acquired - asked for asked, acquired, released in turns if released)
+    longest = max(ended - asked for asked, ended, _ in turns)
     ranks = {f"wait_p{rank}_us": waits[len(waits) * rank // 100] for rank in (50, 99) if waits}
-    return {**ranks, "handovers_per_s": len(waits) / turn.seconds}
+    return {**ranks, "wait_max_us": longest, "handovers_per_s": len(waits) / turn.seconds}
 
 
 class Workload(NamedTuple):
@@ -126,8 +130,10 @@ def print_results(load: Workload, found: Rows) -> None:
         names = f"{load.step}_p50_us", f"{load.step}_p99_us"
         times = [with_ratio(row[name], found[kind, HEALTHY][name]) for name in names]
         first = kind if condition == HEALTHY else ""
-        rows.append([first, condition, *times, cell(row[load.throughput], whole)])
-    print_table(["Lock", "Servers", f"{load.step} p50", "p99", "grants/s"], rows)
+        longest = micros(max(filter(None, row["wait_max_us"]))) if "wait_max_us" in row else ""
+        rows.append([first, condition, *times, longest, cell(row[load.throughput], whole)])
+    heading = ["Lock", "Servers", f"{load.step} p50", "p99", "longest wait", "grants/s"]
+    print_table(*without_empty_columns(heading, rows))
     print(f"\nRound trips take {load.round_trip_ms} ms, or {SLOW_MS} ms to the slow server.")
     print("In parentheses: the ratio to the same lock on healthy servers.")
 

@@ -32,7 +32,8 @@ func hold(p plan) error {
 	return errors.Join(errors.New("a wait has ended"), <-ended)
 }
 
-// turn has the moments when a worker asked for the lock, had it, and released it, in µs.
+// turn has the moments when a worker asked for the lock, had it, and released it, in µs. If it
+// never got the lock, they are when it asked, when it gave up, and 0.
 type turn [3]int64
 
 // moment is by a clock that all processes have in common.
@@ -49,7 +50,7 @@ func takeTurns(ctx context.Context, p plan, lock lock, until time.Time) ([]turn,
 	for time.Now().Before(until) {
 		asked := moment()
 		if err := lock.acquire(ctx); err != nil {
-			return turns, fmt.Errorf("acquire: %w", err)
+			return append(turns, turn{asked, moment(), 0}), fmt.Errorf("acquire: %w", err)
 		}
 		acquired := moment()
 		time.Sleep(p.hold)
