@@ -47,6 +47,7 @@ func moment() int64 {
 
 func takeTurns(ctx context.Context, p plan, lock lock, until time.Time) ([]turn, error) {
 	var turns []turn
+	var failed error
 	for time.Now().Before(until) {
 		asked := moment()
 		if err := lock.acquire(ctx); err != nil {
@@ -55,12 +56,12 @@ func takeTurns(ctx context.Context, p plan, lock lock, until time.Time) ([]turn,
 		acquired := moment()
 		time.Sleep(p.hold)
 		turns = append(turns, turn{asked, acquired, moment()})
-		if err := lock.release(); err != nil {
-			return turns, fmt.Errorf("release: %w", err)
+		if err := lock.release(); err != nil && failed == nil {
+			failed = fmt.Errorf("release: %w", err)
 		}
 		time.Sleep(p.thinkMin + rand.N(p.thinkMax-p.thinkMin+1))
 	}
-	return turns, nil
+	return turns, failed
 }
 
 // competed is what compete writes.
