@@ -326,12 +326,6 @@ START_TEST(a_lock_tells_its_name_and_so_does_each_error)
 	}
 	rig_hang(2);
 	try {
-		both.try_lock();
-		ck_abort_msg("most nodes hang");
-	} catch (const redlock::error &why) {
-		expect_named(why, REDLOCK_ENOQUORUM, "from, to");
-	}
-	try {
 		nodes.peek(resource);
 		ck_abort_msg("most nodes hang");
 	} catch (const redlock::error &why) {
@@ -342,6 +336,13 @@ START_TEST(a_lock_tells_its_name_and_so_does_each_error)
 		ck_abort_msg("most nodes hang");
 	} catch (const redlock::error &why) {
 		expect_named(why, REDLOCK_ENOQUORUM);
+	}
+	// This comes last, because it replaces the connections that carry the release.
+	try {
+		both.try_lock();
+		ck_abort_msg("most nodes hang");
+	} catch (const redlock::error &why) {
+		expect_named(why, REDLOCK_ENOQUORUM, "from, to");
 	}
 	rig_go_on(2);
 }
