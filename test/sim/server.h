@@ -158,6 +158,7 @@ struct sim_server {
 	unsigned error_percent; /* Of commands that are answered with an error. */
 	uint64_t failed_us;	/* When it last did so. */
 	unsigned asked[RLK_OP_TRY + 1];
+	uint64_t published; /* Notifications. */
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;
 	uint64_t intact_us;   /* By its clock: its start, or the last loss that left a trace. */

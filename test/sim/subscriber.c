@@ -41,6 +41,7 @@ bool sim_ear_call(unsigned server, unsigned client, const struct rlk_notificatio
 	struct sim_conn *conn, *next;
 	bool heard = false;
 
+	sim->servers[server].published++;
 	for (conn = sim->conns; conn != NULL; conn = next) {
 		next = conn->next;
 		if (!conn->ear || conn->server != server || conn->client->index != client ||
