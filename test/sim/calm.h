@@ -69,6 +69,9 @@ struct sim_client *calm_draw_client(struct sim_dice *dice);
 void calm_play_race(struct sim_dice *dice);
 void calm_play_stream(struct sim_dice *dice);
 
+/* calm_turns.c: readers and writers take turns. Returns false if the options rule that out. */
+bool calm_play_turns(struct sim_dice *dice);
+
 /* calm_worker.c */
 void calm_worker_start(struct calm_worker *worker);
 

@@ -37,7 +37,7 @@ chaos_sources = files(
   'chaos_foreign.c', 'chaos_jobs.c', 'chaos_lists.c', 'chaos_marks.c', 'chaos_memory.c',
   'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_rival.c', 'chaos_setup.c',
   'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
-  'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c', 'calm_burst.c',
+  'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c', 'calm_burst.c', 'calm_turns.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
