@@ -9,9 +9,13 @@
  * other clients wait too. So after a while this client releases the lease for good, and stays away
  * for a moment before it tries again.
  *
- * A lock that tries once, without waiting, asks the nodes and is in no queue. Nor is a reader:
- * other clients may read at the same time, so each reader asks for itself, and its lease is not
- * handed over. */
+ * A lock that tries once, without waiting, asks the nodes and is in no queue.
+ *
+ * Readers have a queue of their own, which they enter only after a refusal, and meet this client's
+ * writers only on the nodes. Their keeper stays the keeper until it has its lease, which is never
+ * handed over. That begins the *turn* of all readers behind it: each asks for its own lease, ahead
+ * of any waiting writers. Readers that come later wait for the next turn. So a crowd of readers has
+ * one ticket on the nodes, and leaves only one behind if its process crashes. */
 #include "local_queue.h"
 
 #include "lock_parts.h"
@@ -46,9 +50,6 @@ bool rlk_local_queue_join(struct rlk_lock *lock)
 
 void rlk_local_queue_keep(struct rlk_lock *lock)
 {
-	if (lock->config.shared) {
-		return;
-	}
 	lock->name->why = REDLOCK_EHELD;
 	if (lock->name->keeper == NULL) {
 		lock->name->keeper = lock;
@@ -79,7 +80,7 @@ uint64_t rlk_local_queue_away_until_us(const struct rlk_lock *lock)
 	struct rlk_name *name = lock->name;
 	uint64_t now_us = rlk_now(lock->cluster), share_us, most_us;
 
-	if (!is_spent(lock, now_us)) {
+	if (lock->config.shared || !is_spent(lock, now_us)) {
 		return 0;
 	}
 	share_us = rlk_until(now_us, name->kept_since_us) / 2;
@@ -141,4 +142,43 @@ struct rlk_lock *rlk_local_queue_succeed(struct rlk_lock *lock, uint64_t now_us)
 		return NULL;
 	}
 	return rlk_local_queue_next(name);
+}
+
+/* ---- Readers --------------------------------------------------------------------------------- */
+
+bool rlk_local_queue_follow(struct rlk_lock *reader)
+{
+	struct rlk_name *name = reader->name;
+
+	/* A supplied token allows no ticket, so such a reader polls by itself. */
+	if (reader->config.token_len > 0) {
+		return false;
+	}
+	if (name->keeper == NULL) {
+		name->keeper = reader;
+		name->why = reader->acquiring.last_status;
+	}
+	if (name->keeper == reader) {
+		return false;
+	}
+	rlk_queue_append(&name->waiting, reader);
+	return true;
+}
+
+void rlk_local_queue_begin_turn(struct rlk_lock *keeper, uint64_t now_us)
+{
+	const struct rlk_ticket *ticket = &keeper->attempt->ticket;
+
+	/* A keeper that has skipped the nodes' queues only continues a turn. */
+	if (ticket->seq == 0 || ticket->since_us != 0) {
+		begin_anew(keeper->name, now_us);
+	}
+	keeper->name->keeper = NULL;
+}
+
+bool rlk_local_queue_has_turn(const struct rlk_name *name)
+{
+	const struct rlk_lock *first = name->waiting.first;
+
+	return first != NULL && first->asked_us <= name->kept_since_us;
 }

@@ -28,6 +28,9 @@
  * node that the holder may need. If there is no such lease, waiting clients have split the
  * reservations. Each then releases its own, so that they all pass to the oldest ticket.
  *
+ * Readers wait in the same way, with one ticket for each client (local_queue.c). When one of them
+ * confirms, the node also reserves the lock for the other readers in the queue, and notifies them.
+ *
  * Notifications arrive on a second connection to each node, which is opened when a lock first needs
  * a queue, and reopened whenever it breaks. No lock joins a node's queue while that connection is
  * down. Once it is back, waiting locks join again, because they may have missed notifications. */
@@ -57,6 +60,8 @@
 /* How long a node reserves the key for us: enough to confirm, even on a busy machine. */
 #define RESERVATION_MIN_MS 100
 #define RESERVATION_MAX_MS 1000
+/* Ticket numbers leave one hexadecimal digit free, to mark readers. */
+#define SEQ_MAX UINT32_C(0x0fffffff)
 
 /* ---- Subscriptions --------------------------------------------------------------------------- */
 
@@ -147,17 +152,25 @@ static uint16_t reservation_ms(const struct rlk_lock *lock)
 	return (uint16_t)(ms > lock->config.ttl_ms ? lock->config.ttl_ms : ms);
 }
 
+static uint32_t next_seq(struct rlk_cluster *cluster)
+{
+	cluster->tickets = cluster->tickets % SEQ_MAX + 1;
+	return cluster->tickets;
+}
+
+void rlk_node_queue_skip(struct rlk_lock *lock)
+{
+	lock->attempt->ticket = (struct rlk_ticket){.seq = next_seq(lock->cluster)};
+}
+
 static void create_ticket(struct rlk_lock *lock)
 {
-	struct rlk_cluster *cluster = lock->cluster;
-
 	if (lock->acquiring.queued_since_us == 0) {
 		lock->acquiring.queued_since_us = wait_start_us(lock);
 	}
-	cluster->tickets += cluster->tickets + 1 == 0 ? 2 : 1;
 	lock->attempt->ticket = (struct rlk_ticket){
 		.since_us = lock->acquiring.queued_since_us,
-		.seq = cluster->tickets,
+		.seq = next_seq(lock->cluster),
 		.keep_ms = reservation_ms(lock),
 	};
 }
@@ -206,9 +219,9 @@ bool rlk_node_queue_is_open(const struct rlk_lock *lock)
 
 	/* These locks poll instead. With a token that the program has chosen, a notification could
 	 * be meant for an earlier attempt. A node also reserves just one key for one owner, which
-	 * suits neither a lock on several resources nor readers. */
+	 * does not suit a lock on several resources. */
 	if (lock->acquiring.deadline_us == 0 || cluster->config.in_pauses ||
-	    lock->config.token_len > 0 || rlk_is_several(lock->name) || lock->config.shared) {
+	    lock->config.token_len > 0 || rlk_is_several(lock->name)) {
 		return false;
 	}
 	subscribe_to_all(cluster);

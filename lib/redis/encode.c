@@ -80,6 +80,8 @@ static enum rlk_script_id script_for_reader(enum rlk_op op)
 	case RLK_OP_ACQUIRE:
 	case RLK_OP_REPAIR:
 		return RLK_SCRIPT_SHARE;
+	case RLK_OP_JOIN:
+		return RLK_SCRIPT_SHARED_JOIN;
 	case RLK_OP_EXTEND:
 		return RLK_SCRIPT_SHARED_EXTEND;
 	case RLK_OP_RELEASE:
@@ -328,6 +330,9 @@ static void add_ticket(struct args *args, const struct rlk_command *command)
 	*at++ = (char)('0' + ms % 10);
 	at = hex(at, (uint32_t)command->name->hash);
 	hex(at, command->ticket.seq);
+	if (command->shared) {
+		*at = RLK_TICKET_READER;
+	}
 	add(args, args->ticket, RLK_TICKET_LEN);
 }
 
@@ -369,6 +374,9 @@ static void add_script_args(struct args *args, const struct rlk_command *command
 	}
 	if (command->shared) {
 		add_text(args, command->op == RLK_OP_REPAIR ? "1" : "0");
+		if (command->ticket.seq != 0) {
+			add_ticket(args, command);
+		}
 		return;
 	}
 	if (command->fence == 0) {

@@ -115,10 +115,12 @@ static bool read_number(const char *text, size_t len, unsigned base, uint32_t *n
 /* 'y' or 'n', name and seq of 8 digits each, and for 'n' the ms, of 1 to 7. */
 static bool read_call(const char *text, size_t len, struct rlk_notification *call)
 {
+	size_t mark = len > 9 && text[9] == RLK_TICKET_READER;
+
 	*call = (struct rlk_notification){.yours = len > 0 && text[0] == 'y'};
 	if (len < 17 || (!call->yours && text[0] != 'n') ||
 	    !read_number(text + 1, 8, 16, &call->name) ||
-	    !read_number(text + 9, 8, 16, &call->seq)) {
+	    !read_number(text + 9 + mark, 8 - mark, 16, &call->seq)) {
 		return false;
 	}
 	return call->yours ? len == 17

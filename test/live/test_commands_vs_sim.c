@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEQUENCES 150
+#define SEQUENCES 200
 #define STEPS 60
 /* Only a hang takes so long. */
 #define SECONDS 300
@@ -53,6 +53,7 @@ static unsigned draw(struct sim_dice *dice, unsigned least, unsigned most)
 struct theme {
 	unsigned kinds; /* A bit for each. */
 	unsigned names, owner;
+	bool reads; /* Readers and plain writers, which mostly wait. */
 };
 
 /* Clients of every kind release to those in the queue: these are in half of the sequences. Where no
@@ -86,8 +87,11 @@ static void draw_step(struct twin_step *step, struct sim_dice *dice, const struc
 			      ? (enum twin_event)draw(dice, TWIN_IS_ASKED + 1, TWIN_EVENTS - 1)
 			      : TWIN_IS_ASKED;
 	step->op = kind->ops[draw(dice, 0, (unsigned)kind->op_count - 1)];
-	least = kind->shared ? TWIN_WAITERS : 0;
+	least = kind->shared && !kind->queued ? TWIN_WAITERS : 0;
 	most = kind->queued ? TWIN_WAITERS - 1 : TWIN_OWNERS - 1;
+	if (theme->reads && kind->queued && dice_chance(dice, 50)) {
+		step->op = RLK_OP_JOIN;
+	}
 	step->owner = dice_chance(dice, 50) ? least + theme->owner % (most + 1 - least)
 					    : draw(dice, least, most);
 	step->name = draw(dice, 0, theme->names - 1);
@@ -104,7 +108,13 @@ static void draw_sequence(struct twin_step steps[STEPS], struct sim_dice dice, b
 
 	theme.names = draw(&dice, 1, TWIN_NAMES);
 	theme.owner = draw(&dice, 0, TWIN_OWNERS - 1);
+	theme.reads = !native && dice_chance(&dice, 30);
+	for (unsigned i = 0; i < TWIN_KINDS && theme.reads; i++) {
+		const struct twin_kind *kind = &twin_kinds[i];
+		bool fits = kind->shared || (kind->queued && !kind->fenced && !kind->checked);
 
+		theme.kinds = fits ? theme.kinds | 1U << i : theme.kinds & ~(1U << i);
+	}
 	for (size_t i = 0; i < STEPS; i++) {
 		draw_step(&steps[i], &dice, &theme);
 	}

@@ -29,6 +29,8 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 	{"checked", .checked = true, .op_count = 5, .ops = {VOTES, RLK_OP_TRY}},
 	{"both", .checked = true, .fenced = true, .op_count = 5, .ops = {VOTES, RLK_OP_ADVANCE}},
 	{"queued", .queued = true, .op_count = 5, .ops = {VOTES, RLK_OP_JOIN}},
+	{"queued, shared", .queued = true, .shared = true, .op_count = 5,
+	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, fenced", .queued = true, .fenced = true, .op_count = 5,
 	 .ops = {VOTES, RLK_OP_JOIN}},
 	{"queued, checked", .queued = true, .checked = true, .op_count = 5,
@@ -40,6 +42,7 @@ const struct twin_kind twin_kinds[TWIN_KINDS] = {
 static const char *const tokens[TWIN_OWNERS] = {"ghghghghghghghghghghghghghghghgh",
 						"klklklklklklklklklklklklklklklkl",
 						"mnmnmnmnmnmnmnmnmnmnmnmnmnmnmnmn", TWIN_READERS};
+static const char *const waiting_readers[TWIN_WAITERS] = {TWIN_WAITING_READERS};
 /* As which they are notified. */
 static const char *const callers[TWIN_OWNERS] = {"0123456789a0", "0123456789a1", "0123456789a2"};
 
@@ -159,7 +162,7 @@ struct rlk_command twin_command(const struct twin_kind *kind, enum rlk_op op, un
 	return (struct rlk_command){
 		.op = op,
 		.name = names[kind->several ? TWIN_NAMES : name],
-		.token = tokens[owner],
+		.token = kind->shared && kind->queued ? waiting_readers[owner] : tokens[owner],
 		.token_len = strlen(tokens[owner]),
 		.ttl_ms = TWIN_TTL_MS,
 		.longest_ms = TWIN_TTL_MS,

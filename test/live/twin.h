@@ -22,15 +22,18 @@ struct twin_kind {
 	enum rlk_op ops[5];
 };
 
-#define TWIN_KINDS 11
+#define TWIN_KINDS 12
 extern const struct twin_kind twin_kinds[TWIN_KINDS];
 extern const char *const twin_names[TWIN_NAMES];
 
 /* Three clients that may wait in the queue, of which the last one listens to no notification, and
- * two that may be readers: no token is of both. */
+ * two that may be readers without a ticket. The three use other tokens when they wait to read. */
 #define TWIN_LISTENERS 2
 #define TWIN_WAITERS 3
 #define TWIN_READERS "another owner", "a reader"
+#define TWIN_WAITING_READERS                                                                       \
+	"opopopopopopopopopopopopopopopop", "qrqrqrqrqrqrqrqrqrqrqrqrqrqrqrqr",                    \
+		"stststststststststststststststst"
 #define TWIN_OWNERS 5
 
 enum twin_event {

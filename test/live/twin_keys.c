@@ -12,11 +12,12 @@ struct seen {
 	int64_t ms;
 };
 
-enum { KEY, QUEUE, QUEUE_ON, FENCE, ENDLESS, READER, SEEN = READER + 2 };
+enum { KEY, QUEUE, QUEUE_ON, FENCE, ENDLESS, DUE, READER, SEEN = READER + TWIN_OWNERS };
 static const char *const what[SEEN] = {
 	"the key",	     "the queue",	    "the word that there is a queue",
-	"the fencing token", "what lives for ever", "the first reader",
-	"the second reader",
+	"the fencing token", "what lives for ever", "when a writer is due",
+	"the first reader",  "the second reader",   "the third reader",
+	"the fourth reader", "the fifth reader",
 };
 
 /* All of these. A fencing token is so many ms ahead of the clock. Of readers those count whose time
@@ -31,9 +32,11 @@ static const char LOOK[] =
 	"for _, suffix in ipairs({'', ':line', ':line:on', ':fence', ':readers'}) do\n"
 	"  if redis.call('PTTL', key .. suffix) == -1 then endless = endless .. suffix .. ' ' end\n"
 	"end\n"
+	"local due = tonumber(redis.call('GET', key .. ':line:on'))\n"
 	"local out = {redis.call('GET', key) or '', redis.call('PTTL', key),\n"
 	"  queue, redis.call('PTTL', key .. ':line'), '', redis.call('PTTL', key .. ':line:on'),\n"
-	"  fence and 'is' or '', fence and math.floor(fence / 1000) - now or -2, endless, -2}\n"
+	"  fence and 'is' or '', fence and math.floor(fence / 1000) - now or -2, endless, -2,\n"
+	"  due and 'is' or '', due and due - now or -2}\n"
 	"for _, reader in ipairs(ARGV) do\n"
 	"  local ends = redis.call('ZSCORE', key .. ':readers', reader)\n"
 	"  out[#out + 1] = ''\n"
@@ -48,6 +51,8 @@ static const char AGE[] =
 	"  if string.find(key, ':fence$') then\n"
 	"    local older = string.format('%.0f', redis.call('GET', key) - ARGV[1] * 1000)\n"
 	"    redis.call('SET', key, older, 'PX', left)\n"
+	"  elseif string.find(key, ':on$') and redis.call('GET', key) ~= '' then\n"
+	"    redis.call('DECRBY', key, ARGV[1])\n"
 	"  elseif string.find(key, ':readers$') then\n"
 	"    for _, reader in ipairs(redis.call('ZRANGE', key, 0, -1)) do\n"
 	"      redis.call('ZINCRBY', key, -ARGV[1], reader)\n"
@@ -57,12 +62,13 @@ static const char AGE[] =
 	"end\n"
 	"return 1";
 
-static const char *const readers[] = {TWIN_READERS};
+static const char *const readers[] = {TWIN_READERS, TWIN_WAITING_READERS};
 
 static void look_at_server(const char *name, struct seen *seen)
 {
-	redisReply *reply = server_command(twin.server, "EVAL %s 1 %s %s %s", LOOK, name,
-					   readers[0], readers[1]);
+	redisReply *reply =
+		server_command(twin.server, "EVAL %s 1 %s %s %s %s %s %s", LOOK, name, readers[0],
+			       readers[1], readers[2], readers[3], readers[4]);
 
 	ck_assert_uint_eq(reply->elements, (size_t)2 * SEEN);
 	for (size_t i = 0; i < SEEN; i++) {
@@ -104,7 +110,10 @@ static void look_at_node(const char *name, struct seen *seen)
 	seen[QUEUE_ON].ms = left_ms(key->wait_dies_ms, now_ms);
 	seen[FENCE].ms = key->fence > 0 ? (int64_t)(key->fence / 1000 - now_ms) : -2;
 	(void)strcpy(seen[FENCE].text, key->fence > 0 ? "is" : "");
-	seen[ENDLESS].ms = -2;
+	seen[ENDLESS].ms = seen[DUE].ms = -2;
+	if (seen[QUEUE_ON].ms > 0 && key->due_ms != 0) {
+		seen[DUE] = (struct seen){"is", (int64_t)(key->due_ms - now_ms)};
+	}
 	for (unsigned i = 0; i < COUNT(readers); i++) {
 		seen[READER + i].ms = reader_left_ms(key, readers[i], now_ms);
 	}

@@ -133,8 +133,8 @@ static bool was_notified(struct sim_queue *calls, const char *text)
 	}
 	expected = &calls->first->call;
 	told.yours = text[0] == 'y';
-	ck_assert_int_ge(sscanf(text + 1, "%8" SCNx32 "%8" SCNx32 "%" SCNu32, &told.name, &told.seq,
-				&told.in_ms),
+	ck_assert_int_ge(sscanf(text + 1, "%8" SCNx32 "%*1[0r]%7" SCNx32 "%" SCNu32, &told.name,
+				&told.seq, &told.in_ms),
 			 2);
 	alike = told.yours == expected->yours && told.name == expected->name &&
 		told.seq == expected->seq && twin_is_near(told.in_ms, expected->in_ms);

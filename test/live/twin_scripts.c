@@ -23,6 +23,7 @@ static const struct {
 	[RLK_SCRIPT_EXTEND_ALL] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_RELEASE_ALL] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_SHARE] = {.comparison = TWIN_COMMANDS},
+	[RLK_SCRIPT_SHARED_JOIN] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_SHARED_EXTEND] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_SHARED_RELEASE] = {.comparison = TWIN_COMMANDS},
 	[RLK_SCRIPT_ENROL] = {.comparison = TWIN_RESTART_GUARD},

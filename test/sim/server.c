@@ -198,6 +198,7 @@ static void release(struct sim_server *server, struct sim_key *key,
 		}
 	} else if (command->ticket.seq != 0) { /* Others may wait still. */
 		key->wait_dies_ms = key->places > 0 ? key->line_dies_ms : 0;
+		key->due_ms = 0;
 	}
 }
 

@@ -11,6 +11,7 @@ struct sim_place {
 	uint64_t joined_us; /* By the world's time. */
 	uint32_t ttl_ms;    /* Of what it wants. */
 	bool stray;	    /* It came when its connection had ended. */
+	bool shared;	    /* Of a reader. */
 };
 
 #define SIM_PLACES 16
@@ -28,6 +29,7 @@ struct sim_key {
 	struct sim_place line[SIM_PLACES]; /* First come first. */
 	unsigned places;
 	uint64_t line_dies_ms, wait_dies_ms; /* And of the key that tells of it. */
+	uint64_t due_ms;		     /* The value of that key; 0: it is empty. */
 	size_t name_len, token_len;
 	char name[SIM_NAME_MAX];
 	char token[RLK_TOKEN_MAX];
@@ -158,7 +160,7 @@ struct sim_server {
 	unsigned error_percent; /* Of commands that are answered with an error. */
 	uint64_t failed_us;	/* When it last did so. */
 	unsigned asked[RLK_OP_TRY + 1];
-	uint64_t published; /* Notifications. */
+	uint64_t published;  /* Notifications. */
 	uint64_t started_us; /* By its clock. */
 	struct sim_statistics statistics;
 	uint64_t intact_us;   /* By its clock: its start, or the last loss that left a trace. */
@@ -224,9 +226,14 @@ void sim_line_leave(struct sim_key *key, const char *token);
  * one. */
 bool sim_line_pass(struct sim_server *server, struct sim_key *key,
 		   const struct sim_command *command);
-/* Does a subscribed client wait in the queue? It is told that the key expires in @left_ms; clients
- * before it that are not subscribed are dropped. */
-bool sim_line_is_ahead(const struct sim_server *server, struct sim_key *key, uint64_t left_ms);
+bool sim_line_has(const struct sim_key *key, const char *token);
+/* The first ticket, or NULL. With @verify, a writer there is notified of when the key expires, and
+ * is dropped if it is not subscribed. */
+const struct sim_place *sim_line_first(const struct sim_server *server, struct sim_key *key,
+				       bool verify);
+/* Reserve the key for all readers in the queue, and notify those that have not sent @command. */
+void sim_line_call_readers(const struct sim_server *server, struct sim_key *key,
+			   const struct sim_command *command);
 /* As sim_line_pass(), for a release: only if the marker of the queue exists. */
 bool sim_line_release(struct sim_server *server, struct sim_key *key,
 		      const struct sim_command *command);
@@ -241,6 +248,9 @@ void sim_shared_extend(const struct sim_server *server, struct sim_key *key,
 		       const struct sim_command *command, struct rlk_answer *answer);
 void sim_shared_release(struct sim_server *server, struct sim_key *key,
 			const struct sim_command *command, struct rlk_answer *answer);
+/* Add a reader for at least @ms. Returns false if there is no room. */
+bool sim_shared_add(const struct sim_server *server, struct sim_key *key, const char *token,
+		    size_t len, uint32_t ms);
 bool sim_key_is_shared(const struct sim_key *key);
 /* Until when it is that one's, alone or with others, by the node's clock; 0: not at all. */
 uint64_t sim_key_until_ms(const struct sim_key *key, const char *token, size_t len);

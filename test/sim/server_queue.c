@@ -30,6 +30,11 @@ static unsigned find(const struct sim_key *key, const char *token)
 	return i;
 }
 
+bool sim_line_has(const struct sim_key *key, const char *token)
+{
+	return find(key, token) < key->places;
+}
+
 void sim_line_leave(struct sim_key *key, const char *token)
 {
 	unsigned place = find(key, token);
@@ -55,6 +60,7 @@ static void add(struct sim_key *key, const struct sim_command *command)
 		.joined_us = sim->now_us,
 		.ttl_ms = command->ttl_ms,
 		.stray = command->stray,
+		.shared = command->shared,
 	};
 	unsigned i;
 
@@ -118,18 +124,49 @@ bool sim_line_pass(struct sim_server *server, struct sim_key *key,
 	return false;
 }
 
-bool sim_line_is_ahead(const struct sim_server *server, struct sim_key *key, uint64_t left_ms)
+const struct sim_place *sim_line_first(const struct sim_server *server, struct sim_key *key,
+				       bool verify)
 {
+	uint64_t left_ms = sim_server_left_ms(server, key);
 	struct rlk_notification look = {.in_ms = left_ms > 0 ? (uint32_t)left_ms : 1};
 
 	forget_if_over(server, key);
 	while (key->places > 0) {
-		if (call(server, &key->line[0], &look)) {
-			return true;
+		if (!verify || key->line[0].shared || call(server, &key->line[0], &look)) {
+			return &key->line[0];
 		}
 		remove_at(key, 0);
 	}
-	return false;
+	return NULL;
+}
+
+void sim_line_call_readers(const struct sim_server *server, struct sim_key *key,
+			   const struct sim_command *command)
+{
+	uint32_t longest_ms = 0;
+
+	forget_if_over(server, key);
+	for (unsigned i = 0; i < key->places;) {
+		struct sim_place place = key->line[i];
+		uint32_t ms = place.ticket.keep_ms;
+
+		if (!place.shared) {
+			i++;
+			continue;
+		}
+		sim_shared_add(server, key, place.token, RLK_TOKEN_LEN, ms);
+		sim_nodes_kept(server, &place);
+		remove_at(key, i);
+		if (command->op != RLK_OP_JOIN ||
+		    memcmp(place.token, command->token, RLK_TOKEN_LEN) != 0) {
+			call(server, &place, &(struct rlk_notification){.yours = true});
+		}
+		longest_ms = ms > longest_ms ? ms : longest_ms;
+	}
+	for (unsigned i = 0; i < key->places && i < 2 && longest_ms > 0; i++) {
+		call(server, &key->line[i],
+		     &(struct rlk_notification){.in_ms = (i + 1) * longest_ms});
+	}
 }
 
 /* The marker lives for as long as the queue. */
@@ -143,7 +180,7 @@ bool sim_line_release(struct sim_server *server, struct sim_key *key,
 {
 	bool waited = key->wait_dies_ms > clock_ms(server), passed;
 
-	key->wait_dies_ms = 0;
+	key->wait_dies_ms = key->due_ms = 0;
 	if (!waited) {
 		return false;
 	}
@@ -164,12 +201,30 @@ static bool is_foreign(const struct sim_key *key)
 	return key->token_len != RLK_TOKEN_LEN;
 }
 
-/* RLK_SCRIPT_JOIN. */
+static void wait_beside_readers(const struct sim_server *server, struct sim_key *key,
+				const struct sim_command *command)
+{
+	bool overdue = key->due_ms != 0 && key->due_ms < clock_ms(server);
+
+	if (overdue || key->due_ms == 0) {
+		key->due_ms = key->dies_ms + 1000;
+	}
+	if (sim_line_first(server, key, overdue)->shared) {
+		sim_line_call_readers(server, key, command);
+	}
+}
+
+/* RLK_SCRIPT_JOIN and RLK_SCRIPT_SHARED_JOIN. */
 void sim_line_join(struct sim_server *server, struct sim_key *key,
 		   const struct sim_command *command, struct rlk_answer *answer)
 {
+	bool beside_readers =
+		command->shared && sim_server_left_ms(server, key) > 0 && sim_key_is_shared(key);
 	uint64_t left, dies_ms, had_ms;
 
+	if (!beside_readers || key->wait_dies_ms <= clock_ms(server)) {
+		key->due_ms = 0;
+	}
 	forget_if_over(server, key);
 	had_ms = key->places == 0 ? 0 : key->line_dies_ms;
 	dies_ms = clock_ms(server) + sim_server_left_ms(server, key) + RLK_LINE_LIFE_MS;
@@ -181,6 +236,9 @@ void sim_line_join(struct sim_server *server, struct sim_key *key,
 	left = sim_server_left_ms(server, key);
 	key->line_dies_ms = dies_ms > had_ms ? dies_ms : had_ms;
 	key->wait_dies_ms = key->line_dies_ms; /* Though the only one may leave at once. */
+	if (beside_readers) {
+		wait_beside_readers(server, key, command);
+	}
 	if (left > 0 && sim_server_has(server, command)) {
 		sim_line_leave(key, command->token);
 		answer->kind = RLK_YES;
@@ -189,5 +247,5 @@ void sim_line_join(struct sim_server *server, struct sim_key *key,
 	answer->kind = RLK_NO;
 	answer->remaining_ms = (int64_t)left;
 	answer->rank = find(key, command->token);
-	answer->foreign = is_foreign(key) && !sim_key_is_shared(key);
+	answer->foreign = sim_key_is_shared(key) ? beside_readers : is_foreign(key);
 }

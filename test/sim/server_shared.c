@@ -85,18 +85,50 @@ static void lengthen(const struct sim_server *server, struct sim_key *key,
 	end_with_last(key);
 }
 
+bool sim_shared_add(const struct sim_server *server, struct sim_key *key, const char *token,
+		    size_t len, uint32_t ms)
+{
+	struct sim_reader *reader;
+
+	end_those_over(key, clock_ms(server));
+	reader = find(key, token, len);
+	if (reader == NULL) {
+		if (key->reader_count == SIM_READERS) {
+			return false;
+		}
+		reader = &key->readers[key->reader_count++];
+		*reader = (struct sim_reader){.token_len = len};
+		memcpy(reader->token, token, len);
+	}
+	sim_key_set(server, key, REDLOCK_OWNER_READERS, sizeof REDLOCK_OWNER_READERS - 1, 0);
+	lengthen(server, key, reader, ms);
+	return true;
+}
+
+static bool is_reserved(const struct sim_server *server, const struct sim_key *key,
+			const struct sim_command *command)
+{
+	return command->ticket.seq != 0 && sim_server_left_ms(server, key) > 0 &&
+	       sim_key_is(key, command->token, command->token_len);
+}
+
+/* Sets @turn if a reader is first in the queue. */
 static bool is_refused(struct sim_server *server, struct sim_key *key,
-		       const struct sim_command *command, struct rlk_answer *answer)
+		       const struct sim_command *command, struct rlk_answer *answer, bool *turn)
 {
 	uint64_t left = sim_server_left_ms(server, key);
 	const struct sim_reader *own = find(key, command->token, command->token_len);
-	bool is_new = command->op == RLK_OP_ACQUIRE;
+	bool is_new = command->ticket.seq == 0;
 	uint64_t now_ms = clock_ms(server);
+	const struct sim_place *first;
 
 	answer->kind = RLK_NO;
 	answer->remaining_ms = left > 0 ? (int64_t)left : -1;
 	if (left > 0 && !sim_key_is_shared(key)) {
 		return true;
+	}
+	if (command->op != RLK_OP_ACQUIRE) {
+		return false;
 	}
 	if (is_new && own != NULL && own->ends_ms > now_ms) {
 		answer->remaining_ms = (int64_t)(own->ends_ms - now_ms);
@@ -106,32 +138,31 @@ static bool is_refused(struct sim_server *server, struct sim_key *key,
 		answer->remaining_ms = (int64_t)sim_server_left_ms(server, key);
 		return true;
 	}
-	return is_new && sim_line_is_ahead(server, key, left);
+	first = sim_line_first(server, key, is_new);
+	*turn = first != NULL && first->shared;
+	return first != NULL && !*turn &&
+	       (is_new || (left > 0 && sim_line_has(key, command->token)));
 }
 
 /* RLK_SCRIPT_SHARE. */
 void sim_shared_set(struct sim_server *server, struct sim_key *key,
 		    const struct sim_command *command, struct rlk_answer *answer)
 {
-	uint64_t now_ms = clock_ms(server);
-	struct sim_reader *reader;
+	bool turn = is_reserved(server, key, command);
 
-	if (is_refused(server, key, command, answer)) {
+	if (!turn && is_refused(server, key, command, answer, &turn)) {
 		return;
 	}
-	end_those_over(key, now_ms);
-	reader = find(key, command->token, command->token_len);
-	if (reader == NULL) {
-		if (key->reader_count == SIM_READERS) {
-			answer->kind = RLK_ERROR; /* It has no memory for more. */
-			return;
-		}
-		reader = &key->readers[key->reader_count++];
-		*reader = (struct sim_reader){.token_len = command->token_len};
-		memcpy(reader->token, command->token, command->token_len);
+	if (!sim_shared_add(server, key, command->token, command->token_len, command->ttl_ms)) {
+		answer->kind = RLK_ERROR; /* It has no memory for more. */
+		return;
 	}
-	sim_key_set(server, key, REDLOCK_OWNER_READERS, sizeof REDLOCK_OWNER_READERS - 1, 0);
-	lengthen(server, key, reader, command->ttl_ms);
+	if (command->ticket.seq != 0) {
+		sim_line_leave(key, command->token);
+	}
+	if (turn) {
+		sim_line_call_readers(server, key, command);
+	}
 	answer->kind = RLK_YES;
 }
 
@@ -159,19 +190,25 @@ void sim_shared_release(struct sim_server *server, struct sim_key *key,
 			const struct sim_command *command, struct rlk_answer *answer)
 {
 	bool shared = sim_server_left_ms(server, key) > 0 && sim_key_is_shared(key);
+	bool reserved = is_reserved(server, key, command);
 	struct sim_reader *own;
 
+	if (command->ticket.seq != 0 && sim_line_has(key, command->token)) {
+		sim_line_leave(key, command->token);
+		key->wait_dies_ms = key->places > 0 ? key->wait_dies_ms : 0;
+	}
 	end_those_over(key, clock_ms(server));
 	own = find(key, command->token, command->token_len);
-	answer->kind = shared && own != NULL ? RLK_YES : RLK_NO;
+	answer->kind = (shared || reserved) && own != NULL ? RLK_YES : RLK_NO;
 	if (own != NULL) {
 		remove_reader(key, own);
 	}
-	if (!shared) {
+	if (!shared && !reserved) {
 		return;
 	}
 	end_with_last(key);
-	if (key->reader_count == 0) {
+	if (key->reader_count == 0 || reserved) {
+		key->dies_ms = 0;
 		answer->passed = sim_line_release(server, key, command) && own != NULL;
 	}
 }

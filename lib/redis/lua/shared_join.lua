@@ -1,0 +1,36 @@
+-- Join the queue as a reader. This differs from join.lua only while readers hold the lock.
+--
+-- KEYS     1 lock, 2 readers
+-- ARGV     as for join.lua
+-- Returns  as join.lua does
+
+local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'
+local due = tonumber(redis.pcall('GET', line .. ':on'))
+--#include parts/add_ticket.lua
+
+local function wait_beside_readers()
+  --#include parts/now_ms.lua
+  --#include parts/readers_turn.lua
+
+  -- Only a message can show that the writer ahead has died, and a Cluster broadcasts each one. But
+  -- a live writer joins again when the lock is due to expire, which clears the marker. So readers
+  -- note that time in the marker, and verify the writer only if it is a second late.
+  local overdue = due and due < now
+  if overdue or not due then due = now + left + 1000 end
+  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))
+
+  if is_reader(first_ticket(overdue)) then
+    call_readers(ARGV[1])
+    --#include parts/expire_with_last_reader.lua
+  end
+  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then
+    redis.call('ZREM', line, ARGV[1])
+    return {1, ''}
+  end
+
+  -- The writer counts as foreign, because it notifies nobody if it gives up.
+  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}
+end
+if owner == REDLOCK_OWNER_READERS then return wait_beside_readers() end
+
+--#include parts/finish_join.lua
