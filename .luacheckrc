@@ -11,8 +11,9 @@ not_globals = {'debug', 'dofile', 'io', 'loadfile', 'module', 'os', 'package', '
 max_line_length = 100
 max_cyclomatic_complexity = 10
 
--- These scripts keep their released text, and so their digests. Each is limited to the complexity
--- that it has, including its parts. 211 is an unused variable, and 421 is a shadowed one.
+-- These scripts keep their released text, and so their digests, or share parts with ones that do.
+-- Each is limited to the complexity that it has, including its parts. 211 is an unused variable, and
+-- 421 and 431 are shadowed ones.
 local function allow(name, complexity, ignore)
   files['build/lua/' .. name .. '.lua'] = {max_cyclomatic_complexity = complexity, ignore = ignore}
 end
@@ -23,6 +24,7 @@ allow('find_locks', 14)
 allow('join', 21)
 allow('release', 22, {'421/n'})
 allow('release_all', 28, {'421/n'})
-allow('share', 23, {'421/t'})
-allow('shared_release', 23, {'421/n', '421/t'})
+allow('share', 20, {'431/t'})
+allow('shared_join', 22)
+allow('shared_release', 28, {'421/n', '421/t'})
 allow('take_all', 12)

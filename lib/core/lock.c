@@ -30,6 +30,7 @@ void rlk_lock_init(struct rlk_lock *lock, struct rlk_cluster *cluster, struct rl
 
 void rlk_lock_enter(struct rlk_lock *lock)
 {
+	lock->name->shared = lock->config.shared;
 	lock->name = rlk_name_intern(lock->cluster, lock->name);
 	RLK_LIST_ADD(lock->cluster->locks, lock);
 }
