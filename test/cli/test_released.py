@@ -335,6 +335,53 @@ def test_waiters_of_both_versions_get_their_turn_at_a_saturated_semaphore(
     assert max(itertools.accumulate(changes)) <= PERMITS
 
 
+# ---- Readers and writers -------------------------------------------------------------------------
+
+# As PERMIT_WORKER. Its name begins with r for a reader, and with w for a writer.
+CATALOG_WORKER = PERMIT_WORKER.replace(f"permits={PERMITS}", 'shared=sys.argv[1][0] == "r"')
+
+
+@pytest.mark.parametrize("writers", ["released", "current", "both"])
+def test_readers_and_writers_of_both_versions_take_turns(
+    release: Version, writers: str, urls: list[str]
+) -> None:
+    def start(version: Version, name: str) -> Program:
+        python = [f"PYTHONPATH={version.tree}/python", "python3", "-B", "-c"]
+        return Program(*version.with_library, *python, CATALOG_WORKER, name)
+
+    def wait_for_turns(*names: str) -> None:
+        begin = len(read("log"))
+        until(lambda: all(read("log")[begin:].count(f"in {name}\n") >= 3 for name in names))
+
+    workers = [start(release, "r-old")]
+    wait_for_turns("r-old")
+    workers.append(start(CURRENT if writers == "current" else release, "w1"))
+    workers.append(start(release if writers == "released" else CURRENT, "w2"))
+    wait_for_turns("w1", "w2")
+    workers += [start(CURRENT, "r1"), start(CURRENT, "r2")]
+    wait_for_turns("w1", "w2", "r1", "r2")  # The released reader polls, and may still starve.
+    pathlib.Path("stop").touch()
+    assert {worker.wait().code for worker in workers} == {0}
+    inside: set[str] = set()
+    for line in read("log").splitlines():
+        inside ^= {line.split()[1]}
+        assert len(inside) < 2 or not inside & {"w1", "w2"}
+
+
+@pytest.mark.parametrize("waiter", [[], ["--shared"]], ids=["writer", "reader"])
+def test_a_reader_admits_only_readers_of_the_other_version(
+    pair: tuple[Version, Version], waiter: list[str], urls: list[str]
+) -> None:
+    one, other = pair
+    holder = Program(*one.command, "run", "--shared", "job", "sh", "-c", "echo in; exec sleep 600")
+    until(lambda: holder.out)
+    second = Program(*other.command, "run", *waiter, "job", "true")
+    if not waiter:
+        wait_for_queue(second, "job")
+        holder.end()
+    assert second.wait().code == 0
+
+
 # ---- The command, and early votes ----------------------------------------------------------------
 
 

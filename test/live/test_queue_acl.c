@@ -10,6 +10,8 @@
 /* As docs/operations.md has them. */
 #define TO_LOCK "+set +get +del +pttl +pexpire +time +eval +evalsha +info +config|get "
 #define TO_WAIT "&redlock:wake:* +subscribe +publish +zadd +zrem +zrank +zrange +zpopmin +psetex "
+/* With the rest of what a login asks for, so that nothing is refused. */
+#define TO_READ "~redlock:* +ping +zadd +zrem +zscore +zrange +zremrangebyscore +pexpireat "
 /* What becomes free without a notification is found in a pause, or when the key dies. */
 #define PAUSE_MS 200
 #define SHORT_TTL_MS 3000
@@ -105,6 +107,47 @@ RIG_TESTS(where_one_client_lacks_a_right_all_still_get_the_lock, rig_users, 0, C
 		line_leave(&waiters[i]);
 		close_sync(&rig.loop, clients[i]);
 	}
+	rig_until_gone(NAME);
+	line_expect_mortal();
+}
+
+/* The first reader has all documented permissions, or lacks some of those for the queue. */
+static const char *const reader_lacks[] = {"",	     "-subscribe", "-publish",
+					   "-zrank", "-zpopmin",   "-psetex"};
+
+RIG_TESTS(readers_get_their_turn_with_the_documented_permissions_or_fewer, rig_users, 0,
+	  COUNT(reader_lacks))
+{
+	struct redlock_lock_options options;
+	char command[160];
+
+	redlock_lock_options_init(&options);
+	options.auto_renew = true;
+	(void)snprintf(command, sizeof command, "ACL SETUSER tried " TO_READ "%s",
+		       reader_lacks[_i]);
+	do_everywhere(command);
+	do_everywhere("ACL SETUSER waits " TO_READ);
+	for (size_t i = 0; i < 3; i++) {
+		clients[i] = client_as(i == 1 ? "tried" : "waits");
+		options.shared = i > 0;
+		waiters[i].lock = rig_lock_with(clients[i], NAME, &options);
+		ck_assert_int_eq(redlock_acquire(waiters[i].lock, REDLOCK_WAIT_FOREVER,
+						 outcome_take, &waiters[i].outcome),
+				 REDLOCK_OK);
+		if (i == 0) {
+			expect_won(&waiters[i]);
+		} else {
+			expect_still_waiting(&waiters[i], LINE_APART_MS);
+		}
+	}
+	rig_release(waiters[0].lock);
+	expect_won(&waiters[1]);
+	expect_won(&waiters[2]);
+	for (size_t i = 0; i < 3; i++) {
+		line_leave(&waiters[i]);
+		close_sync(&rig.loop, clients[i]);
+	}
+	ck_assert(_i > 0 || count_refusals() == 0);
 	rig_until_gone(NAME);
 	line_expect_mortal();
 }

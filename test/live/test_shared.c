@@ -1,6 +1,6 @@
 /* test_shared.c - what readers find on a real server and on no simulated node: the traces of a dead
- * one, and no memory. What the rules are worth is shown in ../sim/scene_shared.c. */
-#include "rig.h"
+ * one, no memory, and a large crowd. What the rules are worth is shown in ../sim/scene_shared.c. */
+#include "queue.h"
 
 #include <string.h>
 
@@ -69,4 +69,56 @@ RIG_TEST(a_renewal_needs_no_memory_of_the_server, rig_5)
 	rig_release(lock);
 	rig_do("CONFIG SET maxmemory 0");
 	redlock_lock_free(lock);
+}
+
+#define CROWD 3000
+
+static void count_and_release(struct redlock_lock *lock, int status,
+			      const struct redlock_report *report, void *count)
+{
+	(void)report;
+	ck_assert_int_eq(status, REDLOCK_OK);
+	++*(size_t *)count;
+	redlock_lock_free(lock);
+}
+
+static bool all_were_refused(void *data)
+{
+	struct redlock_stats stats;
+
+	(void)data;
+	ck_assert_int_eq(redlock_client_stats(rig.client, &stats), REDLOCK_OK);
+	return stats.refused_held >= CROWD;
+}
+
+static bool all_have_read(void *count)
+{
+	return *(size_t *)count == CROWD;
+}
+
+RIG_TEST(thousands_of_readers_wait_with_one_ticket_and_get_in_before_the_next_writer, rig_3)
+{
+	struct redlock_client *other = line_client();
+	struct redlock_lock *writer = rig_held();
+	struct waiter next;
+	size_t count = 0;
+
+	for (size_t i = 0; i < CROWD; i++) {
+		ck_assert_int_eq(redlock_acquire(reader(NULL), REDLOCK_WAIT_FOREVER,
+						 count_and_release, &count),
+				 REDLOCK_OK);
+	}
+	line_wait(1);
+	loop_until(&rig.loop, all_were_refused, NULL, "all readers wait");
+	line_join(&next, other);
+	line_wait(2);
+	rig_release(writer);
+	loop_until(&rig.loop, all_have_read, &count, "all readers have had the lock");
+	expect_won(&next);
+	finish(&next);
+	redlock_lock_free(writer);
+	rig_until_gone(NAME);
+	rig_until_gone(READERS);
+	close_sync(&rig.loop, other);
+	line_expect_mortal();
 }

@@ -5,7 +5,7 @@
  *   2. Waiting readers publish nothing, and a client has one ticket for all of them.
  *   3. When one of the waiting readers gets the lock, they all do.
  *
- * The first rule counts turns instead of time, so it is the same during every outage. */
+ * The first rule counts turns instead of time, so it holds during every outage. */
 #include <string.h>
 
 #include "calm.h"
@@ -187,8 +187,15 @@ static void play_queue(void)
 	judge_silence();
 	sim_release(holder->lock, false);
 	await(writer);
+	/* A writer of the same client would be handed the lease. */
+	if (turns.writers > 1 && writer[1].lock->client != writer->lock->client) {
+		ask(writer + 1);
+		settle();
+	}
+	ask(holder); /* It gets in with the others, even if another writer is ahead of it. */
+	settle();
 	sim_release(writer->lock, false);
-	await(holder + 1);
+	await(holder);
 	for (const struct player *reader = holder + 1; reader < end; reader++) {
 		sim_fail_if(!sim_held(reader->lock), "a reader of client %u is left behind",
 			    reader->lock->client->index);
@@ -202,7 +209,9 @@ bool calm_play_turns(struct sim_dice *dice)
 		return false;
 	}
 	draw_players(dice);
-	if (dice_chance(dice, 70)) {
+	/* Law of loss: a node that comes back without the key passes it on. That publishes, and may
+	 * cost the first client its place. */
+	if (calm.outage == CALM_ROLLING || dice_chance(dice, 60)) {
 		play_busy();
 	} else {
 		play_queue();

@@ -1,4 +1,5 @@
 /* scene_shared.c - readers, who have a lock together, and writers, who have it alone. */
+#include "core/node_queue.h"
 #include "scene.h"
 
 static struct sim_lock *reader_with(struct sim_client *client, uint32_t ttl_ms, const char *token)
@@ -117,7 +118,7 @@ TEST(a_reader_is_not_handed_what_a_writer_of_its_client_has)
 	ck_assert_int_eq(lock->core->state, RLK_ACQUIRING);
 	ck_assert_int_eq(next->core->state, RLK_QUEUED);
 	sim_run(70 * MS);
-	ck_assert_int_eq(lock->core->state, RLK_PAUSING);
+	ck_assert_int_eq(lock->core->state, RLK_WAITING);
 	scene_let_go(writer);
 	ck_assert(sim_held(next));
 	scene_let_go(next);
@@ -217,6 +218,156 @@ TEST(a_reader_comes_back_as_soon_as_the_key_of_a_dead_writer_is_over)
 	ck_assert_uint_le(scene_until_had_us(scene_waiting(reader(alice))), 3100 * MS);
 	/* The refusals said how long: no node was asked. */
 	ck_assert_uint_eq(scene_asked_in_all(RLK_OP_REMAINING), 0);
+}
+
+/* ---- Readers that wait ----------------------------------------------------------------------- */
+
+static struct sim_lock *renewing_reader(struct sim_client *client)
+{
+	return sim_lock_new(
+		client, JOB,
+		&(struct rlk_lock_config){.ttl_ms = 3000, .shared = true, .auto_renew = true});
+}
+
+static void release_at_once(struct sim_lock *lock, enum rlk_event news, int status)
+{
+	if (news == RLK_ACQUIRED && status == 0) {
+		sim_release(lock, false);
+	}
+}
+
+static struct sim_lock *quick_reader(struct sim_client *client)
+{
+	struct sim_lock *lock = reader(client);
+
+	lock->on_tell = release_at_once;
+	return lock;
+}
+
+TEST(a_waiting_reader_asks_nothing_and_confirms_its_reservation)
+{
+	struct sim_lock *writer = alice_holds(5, scene_lock), *lock = scene_in_line(reader(bob));
+	unsigned asked = scene_asked_anything();
+
+	sim_run(4 * S);
+	ck_assert_uint_eq(scene_asked_anything(), asked);
+	scene_let_go(writer);
+	ck_assert_uint_le(scene_until_had_us(lock), 4 * MS);
+	ck_assert(scene_is_full(lock));
+	ck_assert_uint_ge(left_ms(0, lock), 9900);
+	ck_assert_uint_eq(scene_tickets(), 0);
+}
+
+TEST(a_quick_reader_does_not_end_the_turn_of_a_distant_one)
+{
+	struct sim_lock *writer, *distant, *next;
+
+	scene(3);
+	writer = scene_holding(scene_lock(bob));
+	scene_in_line(quick_reader(bob));
+	next = scene_in_line(scene_lock(scene_client()));
+	distant = scene_in_line(reader(alice));
+	scene_slow_answers(20 * MS, 0);
+	scene_let_go(writer);
+	ck_assert_uint_le(scene_until_had_us(distant), 50 * MS);
+	scene_let_go(distant);
+	ck_assert_uint_le(scene_until_had_us(next), 4 * MS);
+}
+
+TEST(a_frozen_reader_delays_a_writer_only_for_its_reservation)
+{
+	struct sim_lock *writer = alice_holds(3, scene_lock), *next;
+	struct sim_client *carol = scene_client();
+
+	scene_in_line(quick_reader(alice));
+	scene_in_line(quick_reader(bob));
+	scene_in_line(quick_reader(carol));
+	next = scene_in_line(scene_lock(bob));
+	sim_client_pause(carol);
+	scene_let_go(writer);
+	ck_assert_uint_le(scene_until_had_us(next), 200 * MS);
+	sim_client_resume(carol);
+}
+
+TEST(a_reader_that_gives_up_passes_its_reservation_on)
+{
+	struct sim_lock *writer = alice_holds(3, scene_lock), *lock = scene_in_line(reader(bob));
+	struct sim_lock *next = scene_in_line(scene_lock(scene_client()));
+
+	scene_let_go(writer);
+	sim_run(MS);
+	ck_assert_int_eq(sim_cancel(lock), 0);
+	ck_assert_uint_le(scene_until_had_us(next), 4 * MS);
+}
+
+TEST(a_waiting_reader_joins_the_others_if_the_writer_gives_up_or_dies)
+{
+	for (unsigned dies = 0; dies < 2; dies++) {
+		struct sim_lock *writer, *lock;
+
+		alice_holds(3, renewing_reader);
+		writer = scene_in_line(scene_lock(bob));
+		lock = scene_in_line(reader(alice));
+		if (dies) {
+			sim_client_kill(bob);
+		} else {
+			sim_cancel(writer);
+		}
+		sim_run(dies ? 5 * S : 600 * MS);
+		ck_assert(sim_held(lock));
+	}
+}
+
+TEST(a_false_notification_lets_no_reader_pass_a_writer)
+{
+	struct rlk_notification call = {.yours = true};
+	struct sim_lock *lock;
+
+	alice_holds(3, reader);
+	scene_in_line(scene_lock(bob));
+	lock = scene_in_line(reader(alice));
+	call.name = (uint32_t)lock->core->name->hash;
+	call.seq = lock->core->attempt->ticket.seq;
+	sim_ear_call(0, alice->index, &call);
+	sim_run(S);
+	ck_assert(!sim_held(lock));
+}
+
+TEST(a_crowd_of_readers_has_one_ticket_and_one_turn_which_latecomers_do_not_prolong)
+{
+	struct sim_lock *writer = alice_holds(3, scene_lock), *crowd[100], *next, *late;
+	unsigned asked;
+
+	bob->cluster.config.pace = 4;
+	for (size_t i = 0; i < COUNT(crowd); i++) {
+		crowd[i] = scene_waiting(quick_reader(bob));
+	}
+	sim_run(S);
+	ck_assert_uint_eq(scene_tickets(), 3);
+	next = scene_in_line(scene_lock(scene_client()));
+	asked = scene_asked_anything();
+	scene_let_go(writer);
+	sim_run(10 * MS);
+	late = scene_waiting(quick_reader(bob));
+	scene_until_had_us(next);
+	for (size_t i = 0; i < COUNT(crowd); i++) {
+		ck_assert_uint_eq(crowd[i]->told[RLK_ACQUIRED], 1);
+	}
+	ck_assert_uint_eq(late->told[RLK_ACQUIRED], 0);
+	ck_assert_uint_le(scene_asked_anything() - asked, 3 * (2 * COUNT(crowd) + 10));
+}
+
+TEST(a_reader_keeps_its_place_when_the_one_that_waits_for_it_gives_up)
+{
+	struct sim_lock *writer = alice_holds(3, scene_lock), *first = scene_in_line(reader(bob));
+	struct sim_lock *second = scene_waiting(reader(bob));
+
+	ck_assert_int_eq(sim_acquired(reader(bob), 100), REDLOCK_ETIMEDOUT);
+	scene_in_line(scene_lock(scene_client()));
+	ck_assert_int_eq(sim_cancel(first), 0);
+	sim_run(10 * MS);
+	scene_let_go(writer);
+	ck_assert_uint_le(scene_until_had_us(second), 4 * MS);
 }
 
 /* ---- Each reader has an end of its own ------------------------------------------------------- */
