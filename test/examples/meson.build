@@ -19,6 +19,8 @@ if have_cli and have_server
   endforeach
   test('example shards', python, suite: 'examples', env: python_env,
     args: [files('test_shards.py'), shards])
+  test('example transfer', python, suite: 'examples', env: python_env,
+    args: [files('test_transfer.py'), meson.project_source_root(), redlock_lib.get_shared_lib()])
   if bash.found()
     test('demo, short', find_program('test_demo.sh'), suite: 'examples', is_parallel: false,
       args: [meson.project_build_root(), '23300'],
