@@ -483,7 +483,7 @@ enum redlock_way {
 	/* The lock waited in the queue on the nodes, which notify the next client in turn. */
 	REDLOCK_WAY_LINE = 2,
 	/* The lock waited by polling. This happens when too few nodes allow it to queue, and for
-	 * readers, locks on several resources and locks with a caller-supplied token. */
+	 * locks on several resources and locks with a caller-supplied token. */
 	REDLOCK_WAY_PAUSES = 3
 };
 
@@ -1825,8 +1825,8 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * follows another one immediately may fail with REDLOCK_ENOQUORUM.
  *
  * The @shared option makes the lock a reader, which requires permission to run scripts on every
- * node. While a writer is waiting in the queue, no new reader can acquire the lock. Readers
- * therefore cannot starve a writer, although writers can starve a reader. A reader cannot be
+ * node. Readers and writers wait in the same queue, so neither can starve the other. When the first
+ * reader's turn comes, all waiting readers acquire the lock together. A reader cannot be
  * upgraded to a writer, and a program that requests the write lock while it holds the read lock
  * ends up waiting for itself.
  *
@@ -1880,7 +1880,8 @@ struct redlock_resource {
  * A lock on more than one resource has no fencing token, cannot be a reader, and requires
  * permission to run scripts on every node. It waits by polling, and queues only behind locks of the
  * same client for the same resources. It may therefore wait for a long time if other clients are
- * constantly queueing for one of the resources.
+ * constantly queueing for one of the resources. To avoid that, acquire single renewing locks in
+ * sorted order, and check that all of them are held before the work starts.
  *
  * On success, the function returns 0 and stores the lock in *@lock. Otherwise it returns one of the
  * following errors:
@@ -1949,7 +1950,8 @@ REDLOCK_API void redlock_lock_set_data(struct redlock_lock *lock, void *data);
  * time out before the lock has contacted any node. If no reply has shown by then what is in the
  * way, the lock makes one attempt to find out, so the result can come after @wait_ms. The same
  * applies when a very large number of locks start waiting at the same time, because they take turns
- * sending their requests. Readers do not queue; each of them polls.
+ * sending their requests. Readers form a separate local queue, which each enters after a refusal,
+ * and which they leave together.
  *
  * While the lock is waiting, its on_waiting callback receives the reason, together with the answer
  * of each node. The callback is first called after one second, and then about once a second until
