@@ -67,6 +67,16 @@ int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms)
 	return 0;
 }
 
+int rlk_lock_park(struct rlk_lock *lock, uint64_t deadline_us)
+{
+	if (lock->cluster->closing || lock->cluster->draining) {
+		return REDLOCK_ECLOSED;
+	}
+	lock->acquiring = (struct rlk_acquiring){.deadline_us = deadline_us};
+	rlk_lock_run(lock, rlk_step(RLK_PARK, 0));
+	return 0;
+}
+
 /* End the lease if the clock says that it is over: its alarm may not have fired yet. */
 static bool end_if_over(struct rlk_lock *lock, uint64_t now_us)
 {

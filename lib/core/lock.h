@@ -203,6 +203,9 @@ void rlk_lock_enter(struct rlk_lock *lock);
 int rlk_lock_acquire(struct rlk_lock *lock, uint64_t wait_ms);
 int rlk_lock_extend(struct rlk_lock *lock);
 int rlk_lock_release(struct rlk_lock *lock, bool tell);
+/* Make an idle lock wait as if in the local queue, but without a turn or an alarm. It only ends by
+ * being canceled or ended. @deadline_us: as in struct rlk_acquiring. */
+int rlk_lock_park(struct rlk_lock *lock, uint64_t deadline_us);
 /* End the hold at once, and leave the lease on the nodes. Nothing is told. */
 int rlk_lock_leave(struct rlk_lock *lock);
 int rlk_lock_cancel(struct rlk_lock *lock);

@@ -303,6 +303,7 @@ struct rlk_name *sim_name_of(struct sim_client *client, const char *const *resou
 /* Give it the option unless_held. */
 void sim_unless_held(struct sim_lock *lock);
 int sim_acquire(struct sim_lock *lock, uint64_t wait_ms);
+int sim_park(struct sim_lock *lock, uint64_t deadline_us);
 int sim_extend(struct sim_lock *lock);
 int sim_release(struct sim_lock *lock, bool tell);
 int sim_leave(struct sim_lock *lock);

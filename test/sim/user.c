@@ -207,6 +207,20 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 	return started(lock, status);
 }
 
+int sim_park(struct sim_lock *lock, uint64_t deadline_us)
+{
+	uint64_t now_us = sim_client_now(lock->client);
+	int status = rlk_lock_park(lock->core, deadline_us);
+
+	say(lock, "takes a seat at");
+	expect(lock, RLK_ACQUIRED, status);
+	if (status == 0) {
+		sim_replies_asked(lock);
+		sim_rules_asked(lock, deadline_us > now_us ? (deadline_us - now_us) / 1000 : 0);
+	}
+	return started(lock, status);
+}
+
 int sim_extend(struct sim_lock *lock)
 {
 	bool adopts = lock->core->state == RLK_IDLE;
