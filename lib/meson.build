@@ -35,7 +35,7 @@ redlock_sources = redlock_text_sources + files(
   'core/group.c', 'core/leave.c', 'core/overlap.c', 'core/term.c', 'core/witnesses.c',
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/parts.c', 'core/pool.c', 'core/probe.c', 'core/retries.c',
-  'core/reconnect.c', 'core/reuse.c', 'core/risk.c', 'core/slots.c',
+  'core/reconnect.c', 'core/reuse.c', 'core/risk.c', 'core/slots.c', 'core/crowd.c',
   'core/stand_in.c', 'core/steps.c', 'core/survey.c', 'core/switch.c',
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
   'text/append.c', 'text/idna.c', 'text/status.c',

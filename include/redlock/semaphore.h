@@ -19,6 +19,10 @@
  *   Cost     Acquiring a free permit costs as much as acquiring a lock. When all permits are held,
  *            the client has to try every slot, so a failed attempt costs as much as it would for N
  *            locks. Waiting costs as much as for one lock for each queue that the handle joins.
+ *   Crowds   The handles of one client queue within the client, and share their tries. For each
+ *            slot, only one of them tries and one waits at a time, so thousands can wait at no
+ *            further cost to the nodes. Handles that differ in the number of permits or in the
+ *            fence option queue separately, as may those with different lease times.
  *   Order    Permits are granted roughly in the order in which clients began to wait. A later
  *            waiter may overtake an earlier one, but no waiter in the queues starves.
  */
@@ -40,7 +44,8 @@ struct redlock_semaphore;
 
 /* Called when an operation on @semaphore completes, or to report an event that concerns its permit.
  * The report describes the slot that decided the outcome, except that its attempts member counts
- * the attempts on all slots. */
+ * the handle's attempts on all slots. That is 0 if other handles of the client have asked for it.
+ */
 typedef void (*redlock_semaphore_cb)(struct redlock_semaphore *semaphore, int status,
 				     const struct redlock_report *report, void *data);
 
@@ -97,8 +102,8 @@ REDLOCK_API void redlock_semaphore_options_init_sized(struct redlock_semaphore_o
  * minus 3 bytes for the slot number. @permits must be between 1 and REDLOCK_PERMITS_MAX. If
  * @options is NULL, the defaults are used.
  *
- * A handle uses as much memory as @permits locks, and redlock_client_stats() counts it as that many
- * locks.
+ * A new handle uses less memory than three locks, and redlock_client_stats() counts it as one. It
+ * gains a lock for each slot that it asks for, and keeps those until it is freed.
  *
  * Returns 0 and sets *@semaphore on success. Otherwise it returns one of these errors, and stores a
  * message in @options->error if that is set:
@@ -135,6 +140,10 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  * redlock_acquire(), and joins more queues over time. If no other waiter is ahead of it, it is in
  * all queues after at most 24 round trips and 30 ms. When @wait_ms has passed, the slots whose
  * queues it has not joined are tried once more.
+ *
+ * Other handles of the same client divide this work. The acquire may wait for their tries, and does
+ * not repeat one that was sent after it began. If they already wait for every slot, it queues
+ * behind them without contacting the nodes.
  *
  * The first slot to be granted becomes the permit. If a second slot is granted at the same moment,
  * the client releases it again. For one round trip, other clients may therefore find all permits

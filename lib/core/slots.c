@@ -1,27 +1,33 @@
 /* slots.c - which slots of a semaphore to ask for, and when.
  *
  * A permit is the lease of a slot's lock, so nothing has to be counted, neither here nor on the
- * nodes. This file makes sure that a semaphore keeps at most one lease, and asks for the slots in
- * an order that costs little:
+ * nodes. This file makes sure that an acquire keeps at most one lease, and asks for the slots in an
+ * order that costs little. The acquires of one client form a *crowd* (crowd.c), which has at most
+ * one try and one waiter for each slot, however large it is.
  *
- *   try ------ all slots are taken, and time is left ----> wait in the queues of the slots
- *    |                                                       |
- *    `--------- one slot is granted: the permit <------------'
+ *             all slots are taken             a slot has no waiter
+ *   TRYING ------------------------> PARKED ------------------------> WAITING
+ *      ^                               |                                 |
+ *      `------- the time is up: a last pass -----------------------------'
  *
- * Try: ask for slots without waiting. The first slot is chosen at random, so that the permits of
- * several clients spread over the slots. It is asked for alone, since a free permit should cost no
- * more than a lock. The more slots were taken, the fewer are likely to be free among the next
- * ones, so the number asked for at once doubles: about one of them will be free, if any, and log2
- * rounds show that the semaphore is full.
+ * Trying: a *pass* asks for slots without waiting. The first slot is chosen at random, so that the
+ * permits of several clients spread over the slots. It is asked for alone, since a free permit
+ * should cost no more than a lock. The more slots were taken, the fewer are likely to be free among
+ * the next ones, so the number asked for at once doubles: about one of them will be free, if any,
+ * and log2 rounds show that the semaphore is full. A refusal counts for every pass that began
+ * before the try was sent, so acquires that arrive or time out together share their tries.
  *
- * Wait: in the queues of two slots at first. If every waiter joined every queue, the same one would
- * be first in each, all free slots would be reserved for it, and the semaphore would grant no
- * faster than a single lock. However, any slot may be released first, so the wait is *widened* step
- * by step: quickly if the queues that were joined last had no other waiter ahead, and otherwise by
- * one queue, the later the more waiters are ahead. Every ticket carries the time at which the
- * acquire began. The oldest waiter is therefore soon first in all queues, and cannot starve.
+ * Parked: the acquire asks for nothing. Its *seat*, a lock that never asks the nodes, stands in for
+ * it, so that closing, draining and reporting treat it like any lock that waits within the client.
  *
- * When the time is up, the slots whose queues were not joined get a last try.
+ * Waiting: in the queues of one or two slots at first. If every waiter joined every queue, the same
+ * one would be first in each, all free slots would be reserved for it, and the semaphore would
+ * grant no faster than a single lock. However, any slot may be released first, so the wait is
+ * *widened* step by step: quickly if the queues that were joined last had no other waiter ahead,
+ * and otherwise by one queue, the later the more waiters are ahead.
+ *
+ * No waiter starves. Between clients, every ticket carries the time at which the acquire began.
+ * Within a crowd, a waiter that later ones keep overtaking gets the slot that served the last one.
  *
  * A slot that is not wanted any more may still be granted, as its callback may have been due
  * already: the slot is released in that callback. If the slot is wanted again before the callback,
@@ -39,37 +45,24 @@
 /* Further waiters ahead do not delay the next step. */
 #define AHEAD_MAX 64
 
-/* ---- Ending an acquire ----------------------------------------------------------------------- */
-
-void rlk_slots_cancel(struct rlk_slots *slots)
+static struct rlk_slots *slots_of(struct rlk_crowd_member *member)
 {
-	unsigned i;
-
-	rlk_timer_stop(&slots->cluster->timers, &slots->widen);
-	for (i = 0; i < slots->count; i++) {
-		struct rlk_slot *slot = &slots->slot[i];
-
-		if (slot->state == RLK_SLOT_ASKED) {
-			slots->user->cancel(slot);
-		}
-		if (slot->state == RLK_SLOT_ASKED || slot->state == RLK_SLOT_AWAITED) {
-			slot->state = RLK_SLOT_LEAVING;
-		}
-	}
-	slots->asked = 0;
+	return RLK_CONTAINER_OF(member, struct rlk_slots, member);
 }
 
-static void end_acquire(struct rlk_slot *witness, int status)
+static uint64_t bit_of(const struct rlk_slot *slot)
 {
-	rlk_slots_cancel(witness->slots);
-	witness->slots->user->done(witness, status);
+	return slot == &slot->slots->seat ? 0 : UINT64_C(1) << slot->index;
 }
 
-/* ---- Asking for slots ------------------------------------------------------------------------ */
-
-static struct rlk_slot *nth_slot(const struct rlk_slots *slots, unsigned n)
+static uint64_t all_but(const struct rlk_crowd *crowd, uint64_t set)
 {
-	return &slots->slot[(slots->first + n) % slots->count];
+	return UINT64_MAX >> (64 - crowd->count) & ~set;
+}
+
+static bool is_waiting(const struct rlk_slots *slots)
+{
+	return slots->member.list == &slots->crowd->waiting;
 }
 
 /* Rounded up, so that no slot gives up before the deadline. */
@@ -81,51 +74,237 @@ static uint64_t left_ms(const struct rlk_slots *slots)
 	return rlk_later(rlk_until(slots->deadline_us, rlk_now(slots->cluster)), 999) / 1000;
 }
 
-static int ask(struct rlk_slot *slot)
+static uint64_t step_us(const struct rlk_slots *slots)
+{
+	return STEP_US + STEP_TRIPS * rlk_nodes_rtt_us(slots->cluster);
+}
+
+/* ---- Ending an acquire ----------------------------------------------------------------------- */
+
+/* Other members may ask for these slots now. */
+static void give_back(struct rlk_slots *slots, uint64_t set)
+{
+	*(is_waiting(slots) ? &slots->crowd->covered : &slots->crowd->tried) &= ~set;
+	slots->asked &= ~set;
+}
+
+static void leave(struct rlk_slots *slots)
+{
+	struct rlk_slot *slot;
+
+	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
+	for (slot = &slots->seat; slot != NULL; slot = slot->next) {
+		if (slot->state == RLK_SLOT_ASKED) {
+			slots->user->cancel(slot);
+		}
+		if (slot->state == RLK_SLOT_ASKED || slot->state == RLK_SLOT_AWAITED) {
+			slot->state = RLK_SLOT_LEAVING;
+		}
+	}
+	if (slots->crowd != NULL) {
+		give_back(slots, slots->asked);
+		rlk_crowd_move(&slots->member, NULL);
+		slots->crowd = NULL;
+	}
+}
+
+/* The user is told in a callback of one of the acquire's own locks, which is running or due. */
+static void end_acquire(struct rlk_slot *witness, int status)
+{
+	struct rlk_slots *slots = witness->slots;
+
+	leave(slots);
+	slots->ended = true;
+	slots->witness = witness;
+	slots->status = status;
+}
+
+/* ---- Asking for slots ------------------------------------------------------------------------ */
+
+/* Returns false if this has ended the acquire. */
+static bool ask(struct rlk_slot *slot)
 {
 	struct rlk_slots *slots = slot->slots;
 	int status;
 
 	if (slot->state == RLK_SLOT_LEAVING) {
 		slot->state = RLK_SLOT_AWAITED;
-	} else {
-		status = slots->user->acquire(slot, slots->in_queue ? left_ms(slots) : 0);
-		if (status != 0) {
-			return status;
+		return true;
+	}
+	status = slot == &slots->seat
+			 ? slots->user->park(slot, slots->deadline_us)
+			 : slots->user->acquire(slot, is_waiting(slots) ? left_ms(slots) : 0);
+	if (status != 0) {
+		end_acquire(slot, status);
+		return false;
+	}
+	slot->state = RLK_SLOT_ASKED;
+	/* Its ticket and its wait for a quorum count from the start of the acquire. */
+	slot->lock->asked_us = slots->asked_us;
+	return true;
+}
+
+/* Find or create a slot. Returns NULL if this has ended the acquire. */
+static struct rlk_slot *slot_at(struct rlk_slots *slots, unsigned index)
+{
+	struct rlk_slot **at = &slots->seat.next;
+	int status;
+
+	while (*at != NULL && (*at)->index != index) {
+		at = &(*at)->next;
+	}
+	status = *at == NULL ? slots->user->create(slots, index, at) : 0;
+	if (status != 0) {
+		end_acquire(&slots->seat, status);
+	}
+	return *at;
+}
+
+/* Ask for @more slots of @set, or for all of them if it has fewer. */
+static void ask_more(struct rlk_slots *slots, uint64_t set, unsigned more)
+{
+	struct rlk_slot *slot;
+	unsigned i, index;
+
+	slots->latest = 0;
+	for (i = 0; i < slots->count && more > 0; i++) {
+		index = (slots->first + i) % slots->count;
+		if ((set >> index & 1) == 0) {
+			continue;
 		}
-		slot->state = RLK_SLOT_ASKED;
-		/* Its ticket and its wait for a quorum count from the start of the acquire. */
-		slot->lock->asked_us = slots->asked_us;
+		slot = slot_at(slots, index);
+		if (slot == NULL || !ask(slot)) {
+			return;
+		}
+		rlk_crowd_asked(slots->crowd, index, slot->lock, is_waiting(slots));
+		slots->asked |= bit_of(slot);
+		slots->latest |= bit_of(slot);
+		more--;
 	}
-	slots->asked++;
-	return 0;
 }
 
-/* Ask for @more slots, or for all that are left. */
-static int ask_more(struct rlk_slots *slots, unsigned more)
-{
-	int status = 0;
+/* ---- Trying ---------------------------------------------------------------------------------- */
 
-	while (status == 0 && more-- > 0 && slots->tried < slots->count) {
-		status = ask(nth_slot(slots, slots->tried++));
+/* Which refusal to report: "held" is about one slot only, but too few votes are a fault of the
+ * cluster, which the program has to hear of. 0: not a refusal, but a reason to give up at once. */
+static int weight_of(int status)
+{
+	switch (status) {
+	case REDLOCK_EHELD:
+	case REDLOCK_ETIMEDOUT:
+		return 1;
+	case REDLOCK_EEXPIRED:
+		return 2;
+	case REDLOCK_ENOQUORUM:
+		return 3;
+	default:
+		return 0;
 	}
-	return status;
 }
 
-static uint64_t step_us(const struct rlk_slots *slots)
+static void note_refusal(struct rlk_slot *slot, int status)
 {
-	return STEP_US + STEP_TRIPS * rlk_nodes_rtt_us(slots->cluster);
+	struct rlk_slots *slots = slot->slots;
+
+	slots->refused |= bit_of(slot);
+	if (weight_of(status) > weight_of(slots->status)) {
+		slots->status = status;
+		slots->witness = slot;
+	}
 }
 
-static int join_queues(struct rlk_slots *slots, unsigned more)
+static void forget_refusals(struct rlk_slots *slots)
 {
-	slots->joined = more;
+	slots->refused = 0;
+	slots->status = 0;
+	slots->witness = &slots->seat;
+}
+
+/* No slot is free, and no time is left. @shared: the slots that have refused other members. */
+static void give_up(struct rlk_slots *slots, uint64_t shared)
+{
+	unsigned i;
+
+	for (i = 0; i < slots->count; i++) {
+		if ((shared >> i & 1) != 0) {
+			note_refusal(&slots->seat, slots->crowd->slot[i].status);
+		}
+	}
+	if (slots->witness == &slots->seat && shared != 0) {
+		slots->seat.index =
+			rlk_crowd_explain(slots->crowd, slots->status, slots->seat.lock);
+	}
+	if (slots->deadline_us != 0 && weight_of(slots->status) <= weight_of(REDLOCK_EHELD)) {
+		slots->status = REDLOCK_ETIMEDOUT;
+	}
+	end_acquire(slots->witness, slots->status);
+}
+
+static void begin_pass(struct rlk_slots *slots)
+{
+	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
+	slots->pass = ++slots->crowd->passes;
+	rlk_crowd_move(&slots->member, &slots->crowd->trying);
+}
+
+static void park(struct rlk_slots *slots)
+{
+	slots->in_queue = true;
+	forget_refusals(slots);
+	rlk_crowd_move(&slots->member, &slots->crowd->parked);
+	rlk_timer_set(&slots->cluster->timers, &slots->alarm, slots->deadline_us);
+}
+
+/* Returns false if the pass has to wait for the tries of other members. As with a lock, an acquire
+ * that may wait relies on what its client knows to be @taken, and one that may not asks anyway. */
+static bool continue_pass(struct rlk_slots *slots, uint64_t taken, bool may_park)
+{
+	struct rlk_crowd *crowd = slots->crowd;
+	bool has_time = left_ms(slots) > 0;
+	uint64_t shared = rlk_crowd_refusals(crowd, slots->pass) & ~slots->refused;
+	uint64_t of_older = crowd->parked.count > 0 ? UINT64_MAX : crowd->covered;
+	uint64_t skipped = (slots->deadline_us != 0 ? taken : 0) | (has_time ? of_older : 0);
+	uint64_t open = all_but(crowd, slots->refused | shared | skipped);
+	unsigned more = (unsigned)__builtin_popcountll(slots->refused) + 1;
+
+	if ((open & ~crowd->tried) != 0) {
+		ask_more(slots, open & ~crowd->tried, slots->in_queue ? slots->count : more);
+	} else if (open != 0 || (has_time && !may_park)) {
+		return false;
+	} else if (has_time) {
+		park(slots);
+	} else {
+		give_up(slots, shared);
+	}
+	return true;
+}
+
+static void serve_trying(struct rlk_crowd *crowd)
+{
+	struct rlk_crowd_member *member = crowd->trying.first, *next;
+	uint64_t taken = member != NULL ? rlk_crowd_taken(crowd) : 0;
+	bool may_park = true;
+	struct rlk_slots *slots;
+
+	for (; member != NULL; member = next) {
+		next = member->behind;
+		slots = slots_of(member);
+		if (slots->asked == 0 && !continue_pass(slots, taken, may_park)) {
+			break;
+		}
+		/* A member must not lose its place because it has asked for the others. */
+		may_park &= slots->asked == 0 || slots->deadline_us == 0 || slots->in_queue;
+	}
+}
+
+/* ---- Waiting --------------------------------------------------------------------------------- */
+
+static void join_queues(struct rlk_slots *slots, uint64_t set, unsigned more)
+{
+	rlk_timer_stop(&slots->cluster->timers, &slots->alarm);
 	slots->joined_us = rlk_now(slots->cluster);
-	if (slots->tried + more < slots->count) {
-		rlk_timer_set(&slots->cluster->timers, &slots->widen,
-			      rlk_later(slots->joined_us, step_us(slots)));
-	}
-	return ask_more(slots, more);
+	slots->overtaken = 0;
+	ask_more(slots, set, more);
 }
 
 /* How many locks are known to wait ahead of this one, in this client and on the nodes. */
@@ -146,106 +325,209 @@ static unsigned count_ahead(const struct rlk_lock *lock)
 	return ahead < AHEAD_MAX ? ahead : AHEAD_MAX;
 }
 
-static void on_widen(struct rlk_timer *timer, uint64_t now_us)
+static void widen(struct rlk_slots *slots, uint64_t now_us)
 {
-	struct rlk_slots *slots = RLK_CONTAINER_OF(timer, struct rlk_slots, widen);
-	unsigned i, ahead, most = 0;
-	uint64_t due_us;
+	uint64_t due_us, open = all_but(slots->crowd, slots->crowd->covered);
+	unsigned ahead, most = 0, joined = (unsigned)__builtin_popcountll(slots->latest);
+	const struct rlk_slot *slot;
 
-	for (i = slots->tried - slots->joined; i < slots->tried; i++) {
-		ahead = count_ahead(nth_slot(slots, i)->lock);
+	for (slot = slots->seat.next; slot != NULL; slot = slot->next) {
+		ahead = (slots->latest & bit_of(slot)) != 0 ? count_ahead(slot->lock) : 0;
 		most = ahead > most ? ahead : most;
 	}
 	due_us = rlk_later(slots->joined_us, most * step_us(slots));
 	if (now_us < due_us) {
-		rlk_timer_set(&slots->cluster->timers, timer, due_us);
-		return;
-	}
-	/* A client that refuses has also ended the acquires of the other slots, which report it. */
-	if (join_queues(slots, most == 0 ? GROWTH * slots->joined : 1) != 0) {
-		rlk_timer_stop(&slots->cluster->timers, timer);
+		rlk_timer_set(&slots->cluster->timers, &slots->alarm, due_us);
+	} else if (open != 0 && slots->crowd->parked.count == 0 && left_ms(slots) > 0) {
+		join_queues(slots, open, most == 0 ? GROWTH * joined : 1);
 	}
 }
 
-/* Begin to try the slots, or to wait @in_queue. */
-static int begin_phase(struct rlk_slots *slots, bool in_queue)
+/* @winner is about to get its permit. Returns a waiter that has been overtaken too often, or NULL.
+ */
+static struct rlk_slots *overtake(struct rlk_slots *winner)
 {
-	slots->in_queue = in_queue;
-	slots->tried = slots->asked = 0;
-	slots->worst = 0;
-	slots->witness = NULL;
-	return in_queue ? join_queues(slots, FIRST_QUEUES) : ask_more(slots, 1);
+	struct rlk_crowd_list *waiting = &winner->crowd->waiting;
+	struct rlk_slots *starved = NULL;
+	struct rlk_crowd_member *member;
+
+	for (member = waiting->first; member != NULL && member != &winner->member;
+	     member = member->behind) {
+		if (++slots_of(member)->overtaken >= waiting->count && starved == NULL &&
+		    left_ms(slots_of(member)) > 0) {
+			starved = slots_of(member);
+		}
+	}
+	return starved;
+}
+
+/* The first parked member is next, unless it is about to time out. If a whole crowd is, each would
+ * join a queue only to leave it again, whereas the last one stays until the end. */
+static struct rlk_slots *next_waiter(const struct rlk_crowd *crowd)
+{
+	struct rlk_slots *first = slots_of(crowd->parked.first),
+			 *last = slots_of(crowd->parked.last);
+	bool is_late = rlk_until(first->deadline_us, rlk_now(crowd->cluster)) < step_us(first);
+
+	return is_late && last->deadline_us > first->deadline_us ? last : first;
+}
+
+/* Find a waiter for each slot that has none: a parked member, or else one that widens its wait. */
+static void serve_waiting(struct rlk_crowd *crowd)
+{
+	struct rlk_crowd_member *member;
+	struct rlk_slots *slots;
+	uint64_t open;
+
+	while ((open = all_but(crowd, crowd->covered)) != 0 && crowd->parked.count > 0) {
+		slots = next_waiter(crowd);
+		rlk_crowd_move(&slots->member, &crowd->waiting);
+		join_queues(slots, open, crowd->parked.count == 0 ? FIRST_QUEUES : 1);
+	}
+	for (member = crowd->waiting.first; member != NULL && open != 0; member = member->behind) {
+		slots = slots_of(member);
+		if (!slots->alarm.armed && left_ms(slots) > 0) {
+			rlk_timer_set(&crowd->cluster->timers, &slots->alarm,
+				      rlk_later(slots->joined_us, step_us(slots)));
+		}
+	}
+}
+
+/* ---- Serving the crowd ----------------------------------------------------------------------- */
+
+/* Let every member go on that can. This and serve_soon() free a crowd that has become empty. */
+static void serve(struct rlk_crowd *crowd)
+{
+	serve_trying(crowd);
+	serve_waiting(crowd);
+	rlk_crowd_free_if_empty(crowd);
+}
+
+static void on_serve(struct rlk_timer *timer, uint64_t now_us)
+{
+	(void)now_us;
+	serve(RLK_CONTAINER_OF(timer, struct rlk_crowd, serve));
+}
+
+/* What has stopped one member may stop all others in this turn of the loop, so start none yet. */
+static void serve_soon(struct rlk_crowd *crowd)
+{
+	if (!crowd->serve.armed) {
+		crowd->serve.fire = on_serve;
+		rlk_timer_set(&crowd->cluster->timers, &crowd->serve,
+			      rlk_later(rlk_now(crowd->cluster), 1));
+	}
+	rlk_crowd_free_if_empty(crowd);
+}
+
+/* An acquire always has a lock whose callback is to come. It keeps its seat until it ends. */
+static void take_seat_if_idle(struct rlk_slots *slots)
+{
+	enum rlk_slot_state state = slots->seat.state;
+	struct rlk_crowd *crowd = slots->crowd;
+
+	if (slots->asked == 0 && (state == RLK_SLOT_IDLE || state == RLK_SLOT_LEAVING) &&
+	    !ask(&slots->seat) && crowd != NULL) {
+		serve_soon(crowd);
+	}
+}
+
+/* ---- Events ---------------------------------------------------------------------------------- */
+
+static void on_alarm(struct rlk_timer *timer, uint64_t now_us)
+{
+	struct rlk_slots *slots = RLK_CONTAINER_OF(timer, struct rlk_slots, alarm);
+	struct rlk_crowd *crowd = slots->crowd;
+
+	if (is_waiting(slots)) {
+		widen(slots, now_us);
+	} else {
+		begin_pass(slots);
+	}
+	serve_soon(crowd);
 }
 
 int rlk_slots_acquire(struct rlk_slots *slots, uint64_t wait_ms)
 {
+	if (slots->cluster->closing || slots->cluster->draining) {
+		return REDLOCK_ECLOSED;
+	}
 	slots->asked_us = rlk_now(slots->cluster);
 	slots->deadline_us = wait_ms == 0 ? 0 : rlk_later(slots->asked_us, rlk_us(wait_ms));
-	slots->attempts = 0;
+	slots->attempts = slots->seat.index = 0;
+	slots->in_queue = false;
 	slots->first = (unsigned)(rlk_random(&slots->cluster->random) % slots->count);
-	return begin_phase(slots, false);
-}
-
-/* ---- Grants and refusals --------------------------------------------------------------------- */
-
-static int failure_status(const struct rlk_slots *slots)
-{
-	bool waited = slots->deadline_us != 0;
-
-	return slots->worst == REDLOCK_EHELD && waited ? REDLOCK_ETIMEDOUT : slots->worst;
-}
-
-/* All that were asked have refused. */
-static void go_on(struct rlk_slots *slots, struct rlk_slot *last)
-{
-	int status = 0;
-
-	rlk_timer_stop(&slots->cluster->timers, &slots->widen);
-	if (slots->tried < slots->count) {
-		status = ask_more(slots, slots->in_queue ? slots->count : slots->tried + 1);
-	} else if (!slots->in_queue && left_ms(slots) > 0) {
-		status = begin_phase(slots, true);
+	forget_refusals(slots);
+	slots->crowd = rlk_crowd_of(slots->seat.lock, slots->count);
+	if (slots->crowd == NULL) {
+		end_acquire(&slots->seat, REDLOCK_ENOMEM);
 	} else {
-		end_acquire(slots->witness, failure_status(slots));
+		begin_pass(slots);
+		serve(slots->crowd);
 	}
-	if (status != 0) {
-		end_acquire(last, status);
+	take_seat_if_idle(slots);
+	if (slots->ended) {
+		leave(slots); /* The callback of the seat reports it. */
+	}
+	return 0;
+}
+
+void rlk_slots_cancel(struct rlk_slots *slots)
+{
+	struct rlk_crowd *crowd = slots->crowd;
+
+	slots->ended = false;
+	if (crowd != NULL) {
+		leave(slots);
+		serve_soon(crowd);
 	}
 }
 
-/* Which refusal to report: "held" is about one slot only, but too few votes are a fault of the
- * cluster, which the program has to hear of. 0: not a refusal, but a reason to give up at once. */
-static int weight_of(int status)
+/* The slot gets its next waiter before the user is told, so that the lease can be handed over. */
+static void granted(struct rlk_slot *slot)
 {
-	switch (status) {
-	case REDLOCK_EHELD:
-	case REDLOCK_ETIMEDOUT:
-		return 1;
-	case REDLOCK_EEXPIRED:
-		return 2;
-	case REDLOCK_ENOQUORUM:
-		return 3;
-	default:
-		return 0;
+	struct rlk_crowd *crowd = slot->slots->crowd;
+	struct rlk_slots *starved = overtake(slot->slots);
+
+	slot->state = RLK_SLOT_HELD;
+	end_acquire(slot, 0);
+	if (starved != NULL && (crowd->covered & bit_of(slot)) == 0) {
+		join_queues(starved, bit_of(slot), 1);
 	}
+	serve(crowd);
 }
 
 static void refused(struct rlk_slot *slot, int status)
 {
 	struct rlk_slots *slots = slot->slots;
+	struct rlk_crowd *crowd = slots->crowd;
 
 	slot->state = RLK_SLOT_IDLE;
 	/* A wait that ends before its time has given up on a quorum, which all slots need. */
-	if (weight_of(status) == 0 || (slots->in_queue && left_ms(slots) > 0)) {
+	if (weight_of(status) == 0 || slot == &slots->seat ||
+	    (is_waiting(slots) && left_ms(slots) > 0)) {
 		end_acquire(slot, status);
+		serve_soon(crowd);
 		return;
 	}
-	if (weight_of(status) > weight_of(slots->worst)) {
-		slots->worst = status;
-		slots->witness = slot;
+	give_back(slots, bit_of(slot));
+	note_refusal(slot, status);
+	if (!is_waiting(slots)) {
+		rlk_crowd_refused(crowd, slot->index, slot->lock, status);
+	} else if (slots->asked == 0) {
+		begin_pass(slots);
 	}
-	if (slots->asked == 0) {
-		go_on(slots, slot);
+	serve(crowd);
+	if (!slots->ended) {
+		take_seat_if_idle(slots);
+	}
+}
+
+static void tell_if_ended(struct rlk_slots *slots)
+{
+	if (slots->ended) {
+		slots->ended = false;
+		slots->user->done(slots->witness, slots->status);
 	}
 }
 
@@ -257,41 +539,32 @@ bool rlk_slot_answered(struct rlk_slot *slot, int status)
 		}
 		return status != 0;
 	}
-	slot->slots->asked--;
 	slot->slots->attempts += slot->lock->attempts;
 	if (status == 0) {
-		slot->state = RLK_SLOT_HELD;
-		end_acquire(slot, 0);
+		granted(slot);
 	} else {
 		refused(slot, status);
 	}
+	tell_if_ended(slot->slots);
 	return true;
 }
 
 void rlk_slot_vacated(struct rlk_slot *slot)
 {
+	struct rlk_crowd *crowd = slot->slots->crowd;
 	bool awaited = slot->state == RLK_SLOT_AWAITED;
-	int status;
 
 	slot->state = RLK_SLOT_IDLE;
-	if (!awaited) {
-		return;
+	if (awaited && !ask(slot)) {
+		serve_soon(crowd);
 	}
-	slot->slots->asked--;
-	status = ask(slot);
-	if (status != 0) {
-		end_acquire(slot, status);
-	}
+	tell_if_ended(slot->slots);
 }
 
-void rlk_slots_init(struct rlk_slots *slots, struct rlk_cluster *cluster,
-		    const struct rlk_slots_user *user, struct rlk_slot *slot, unsigned count)
+void rlk_slots_init(struct rlk_slots *slots, struct rlk_lock *seat,
+		    const struct rlk_slots_user *user, unsigned count)
 {
-	unsigned i;
-
-	*slots = (struct rlk_slots){.cluster = cluster, .user = user, .slot = slot, .count = count};
-	slots->widen.fire = on_widen;
-	for (i = 0; i < count; i++) {
-		slot[i].slots = slots;
-	}
+	*slots = (struct rlk_slots){.cluster = seat->cluster, .user = user, .count = count};
+	slots->seat = (struct rlk_slot){.slots = slots, .lock = seat};
+	slots->alarm.fire = on_alarm;
 }

@@ -192,7 +192,7 @@ struct redlock_lock *rlk_lock_current(const struct redlock_lock *lock)
 	if (lock == NULL || !lock->is_permit) {
 		return (struct redlock_lock *)lock;
 	}
-	return rlk_slot_lock(rlk_permit_of(lock), atomic_load(&rlk_permit_of(lock)->held));
+	return rlk_slot_lock(atomic_load(&rlk_permit_of(lock)->held));
 }
 
 static uint64_t validity_us(const struct redlock_lock *handle)
@@ -217,9 +217,10 @@ uint64_t redlock_lock_validity_ms(const struct redlock_lock *lock)
 
 int rlk_lock_slot(const struct redlock_lock *lock)
 {
-	int slot = lock != NULL && lock->is_permit ? atomic_load(&rlk_permit_of(lock)->held) : -1;
+	const struct rlk_slot *slot =
+		lock != NULL && lock->is_permit ? atomic_load(&rlk_permit_of(lock)->held) : NULL;
 
-	return slot >= 0 && redlock_lock_held(rlk_slot_lock(rlk_permit_of(lock), slot)) ? slot : -1;
+	return slot != NULL && redlock_lock_held(rlk_slot_lock(slot)) ? (int)slot->index : -1;
 }
 
 const char *rlk_undisclosed_token(const struct redlock_lock *lock, size_t *len)

@@ -191,6 +191,23 @@ int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_
 	return status;
 }
 
+int rlk_plain_park(struct redlock_lock *lock, uint64_t deadline_us, redlock_lock_cb cb, void *data)
+{
+	int status = refusal(lock);
+
+	if (status == 0) {
+		status = rlk_lock_park(&lock->core, deadline_us);
+	}
+	if (status == 0) {
+		begin(lock, RLK_ACQUIRED, cb, data);
+		if (deadline_us != 0) {
+			rlk_wait_begin(lock);
+			rlk_health_wait_begin(lock);
+		}
+	}
+	return status;
+}
+
 int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 {
 	int status = refusal(lock);

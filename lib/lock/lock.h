@@ -12,6 +12,8 @@ void rlk_plain_register(struct redlock_lock *lock);
 void rlk_plain_free(struct redlock_lock *lock);
 
 int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb, void *data);
+/* Like an acquire, but see rlk_lock_park(). */
+int rlk_plain_park(struct redlock_lock *lock, uint64_t deadline_us, redlock_lock_cb cb, void *data);
 int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 int rlk_plain_cancel(struct redlock_lock *lock);

@@ -1,7 +1,8 @@
 /* permit.c - a permit of a semaphore, which is built from one plain lock for each slot.
  *
  * The core (core/slots.h) decides which slots to ask for. This file owns their locks, and turns the
- * callbacks of those locks into the callbacks of the handle. */
+ * callbacks of those locks into the callbacks of the handle. A lock is created when its slot is
+ * first asked for. It then stays, because other threads may be reading its validity. */
 #include "permit.h"
 
 #include <inttypes.h>
@@ -30,6 +31,12 @@ static struct rlk_permit *permit_of(const struct rlk_slot *slot)
 
 static void destroy(struct rlk_permit *permit)
 {
+	struct rlk_slot *slot, *next;
+
+	for (slot = permit->slots.seat.next; slot != NULL; slot = next) {
+		next = slot->next;
+		permit->allocator.free(slot, permit->allocator.data);
+	}
 	permit->allocator.free(permit, permit->allocator.data);
 }
 
@@ -40,7 +47,7 @@ static void relabel(struct redlock_report *report, const struct rlk_slot *slot)
 {
 	report->resource = permit_of(slot)->handle.resource;
 	report->resource_len = permit_of(slot)->handle.resource_len;
-	report->slot = slot - slot->slots->slot;
+	report->slot = slot->index;
 }
 
 static void relabel_wait(struct redlock_report *report, const struct rlk_slot *slot)
@@ -68,19 +75,22 @@ static void call_back(struct rlk_slot *slot, enum rlk_event event, int status,
 	}
 }
 
-/* An acquire waits for several slots, and reports the state of this one. NULL if there is none. */
-static struct rlk_slot *first_asked(const struct rlk_slots *slots)
+static bool is_asked(const struct rlk_slot *slot)
 {
-	unsigned i;
+	return slot->state == RLK_SLOT_ASKED && rlk_lock_wants(slot->lock);
+}
 
-	for (i = 0; i < slots->tried; i++) {
-		struct rlk_slot *slot = &slots->slot[(slots->first + i) % slots->count];
+/* An acquire waits for several slots, and reports the state of this one. NULL if there is none. */
+static struct rlk_slot *first_asked(struct rlk_slots *slots)
+{
+	struct rlk_slot *slot;
 
-		if (slot->state == RLK_SLOT_ASKED && rlk_lock_wants(slot->lock)) {
+	for (slot = slots->seat.next; slot != NULL; slot = slot->next) {
+		if (is_asked(slot)) {
 			return slot;
 		}
 	}
-	return NULL;
+	return is_asked(&slots->seat) ? &slots->seat : NULL;
 }
 
 int rlk_permit_why(struct redlock_lock *lock, struct redlock_report *report)
@@ -95,6 +105,47 @@ int rlk_permit_why(struct redlock_lock *lock, struct redlock_report *report)
 }
 
 /* ---- What the core asks for ------------------------------------------------------------------ */
+
+static int create_lock(struct redlock_lock **lock, struct rlk_permit *permit, struct rlk_slot *slot)
+{
+	size_t len = permit->handle.resource_len;
+	char *name = (char *)(permit + 1) + len + 1;
+	int suffix_len = snprintf(name + len, SUFFIX_MAX + 1, "#%u", slot->index);
+	const struct redlock_resource resource = {name, len + (size_t)suffix_len};
+
+	permit->options.data = slot;
+	return rlk_plain_create(lock, permit->handle.client, &resource, 1, &permit->options);
+}
+
+static int create_slot(struct rlk_slots *slots, unsigned index, struct rlk_slot **out)
+{
+	struct rlk_permit *permit = permit_of(&slots->seat);
+	struct rlk_slot *slot = rlk_calloc(permit->handle.client, sizeof *slot);
+	struct redlock_lock *lock;
+	int status;
+
+	if (slot == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	*slot = (struct rlk_slot){.slots = slots, .index = index};
+	status = create_lock(&lock, permit, slot);
+	if (status != 0) {
+		rlk_free(permit->handle.client, slot);
+		return status;
+	}
+	rlk_plain_register(lock);
+	slot->lock = &lock->core;
+	*out = slot;
+	return 0;
+}
+
+static int park_seat(struct rlk_slot *seat, uint64_t deadline_us)
+{
+	int status = rlk_plain_park(rlk_lock_of(seat->lock), deadline_us, on_acquired, seat);
+
+	permit_of(seat)->due += status == 0;
+	return status;
+}
 
 static int acquire_slot(struct rlk_slot *slot, uint64_t wait_ms)
 {
@@ -120,16 +171,21 @@ static void end_acquire(struct rlk_slot *slot, int status)
 	struct redlock_report report;
 
 	if (status == 0) {
-		atomic_store(&permit->held, (int)(slot - permit->slots.slot));
+		atomic_store(&permit->held, slot);
 	}
 	permit->stop.status = permit->refusal.status = 0;
 	rlk_report(rlk_lock_of(slot->lock), &report);
+	if (slot == &permit->slots.seat) {
+		report.elapsed_us = 0; /* It has had no round. */
+		report.way = permit->slots.in_queue ? REDLOCK_WAY_CLIENT : REDLOCK_WAY_NONE;
+	}
 	report.attempts = permit->slots.attempts;
 	report.waited_ms = rlk_until(rlk_clock_us(), permit->slots.asked_us) / 1000;
 	call_back(slot, RLK_ACQUIRED, status, &report);
 }
 
-static const struct rlk_slots_user slots_user = {acquire_slot, cancel_slot, end_acquire};
+static const struct rlk_slots_user slots_user = {create_slot, park_seat, acquire_slot, cancel_slot,
+						 end_acquire};
 
 /* ---- Callbacks of the slots' locks ----------------------------------------------------------- */
 
@@ -214,7 +270,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	if (held) {
 		permit->due++; /* This callback. */
 		permit->lost = lock;
-		atomic_store(&permit->held, -1);
+		atomic_store(&permit->held, NULL);
 		call_back(slot, RLK_LOST, status, report);
 	}
 	end_callback(slot);
@@ -242,9 +298,7 @@ static void on_released(struct redlock_lock *lock, int status, const struct redl
 
 static struct rlk_slot *held_slot(const struct rlk_permit *permit)
 {
-	int held = atomic_load(&permit->held);
-
-	return held < 0 ? NULL : &permit->slots.slot[held];
+	return atomic_load(&permit->held);
 }
 
 /* Returns why no operation can start now, or 0. */
@@ -324,7 +378,7 @@ int rlk_permit_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data
 				 : rlk_plain_release(rlk_lock_of(slot->lock), on_released, slot);
 	}
 	if (status == 0) {
-		atomic_store(&permit->held, -1);
+		atomic_store(&permit->held, NULL);
 		slot->state = RLK_SLOT_LEAVING;
 		permit->releasing = true;
 		permit->due++;
@@ -363,6 +417,9 @@ bool rlk_permit_time_out(struct redlock_lock *lock)
 	struct rlk_slot *slot = first_asked(&permit->slots);
 	struct rlk_slot_error why = permit->refusal;
 
+	if (permit->slots.ended) {
+		return true; /* It has failed, and its callback is due. */
+	}
 	/* Prefer a slot that is still waiting, unless it has had no answer yet, or the wait has
 	 * already timed out for another slot. */
 	if (slot != NULL && why.status != REDLOCK_ETIMEDOUT &&
@@ -388,10 +445,10 @@ bool rlk_permit_time_out(struct redlock_lock *lock)
 
 static void for_each_lock(const struct rlk_permit *permit, void (*act)(struct redlock_lock *))
 {
-	unsigned i;
+	const struct rlk_slot *slot;
 
-	for (i = 0; i < permit->slots.count && permit->slots.slot[i].lock != NULL; i++) {
-		act(rlk_lock_of(permit->slots.slot[i].lock));
+	for (slot = &permit->slots.seat; slot != NULL; slot = slot->next) {
+		act(rlk_lock_of(slot->lock));
 	}
 }
 
@@ -420,28 +477,21 @@ void rlk_permit_free(struct redlock_lock *lock)
 	}
 }
 
-/* @name is the name of the permit, with room for a suffix. */
-static int create_locks(struct rlk_permit *permit, char *name,
-			const struct redlock_lock_options *given)
+/* Creating the seat also validates the options for all slots. */
+static int open_slots(struct rlk_permit *permit, const struct redlock_lock_options *given)
 {
-	struct redlock_lock_options options = *given;
-	size_t len = permit->handle.resource_len;
-	int status = 0;
-	unsigned i;
+	struct redlock_lock *seat;
+	int status;
 
-	options.on_at_risk = on_at_risk;
-	options.on_lost = on_lost;
-	options.on_waiting = given->on_waiting != NULL ? on_waiting : NULL;
-	for (i = 0; i < permit->slots.count && status == 0; i++) {
-		int suffix_len = snprintf(name + len, SUFFIX_MAX + 1, "#%u", i);
-		const struct redlock_resource resource = {name, len + (size_t)suffix_len};
-		struct redlock_lock *lock;
-
-		options.data = &permit->slots.slot[i];
-		status = rlk_plain_create(&lock, permit->handle.client, &resource, 1, &options);
-		permit->slots.slot[i].lock = status == 0 ? &lock->core : NULL;
+	permit->options = *given;
+	permit->options.on_at_risk = on_at_risk;
+	permit->options.on_lost = on_lost;
+	permit->options.on_waiting = given->on_waiting != NULL ? on_waiting : NULL;
+	status = create_lock(&seat, permit, &permit->slots.seat);
+	permit->options.error = NULL;
+	if (status == 0) {
+		rlk_slots_init(&permit->slots, &seat->core, &slots_user, given->permits);
 	}
-	name[len] = '\0';
 	return status;
 }
 
@@ -473,33 +523,31 @@ int rlk_permit_create(struct redlock_lock **lock, struct redlock_client *client,
 		      const struct redlock_lock_options *options)
 {
 	size_t len = resources->bytes == NULL ? 0 : rlk_name_len(resources->bytes, resources->len);
-	size_t size = sizeof(struct rlk_permit) + options->permits * sizeof(struct rlk_slot);
 	struct rlk_permit *permit;
 	int status = check(len, count, options);
 
 	if (status != 0) {
 		return status;
 	}
-	permit = rlk_calloc(client, size + len + SUFFIX_MAX + 1);
+	permit = rlk_calloc(client, sizeof *permit + 2 * (len + 1) + SUFFIX_MAX);
 	if (permit == NULL) {
 		return rlk_error_of_status(options->error, REDLOCK_ENOMEM);
 	}
 	permit->allocator = client->allocator;
-	rlk_slots_init(&permit->slots, &client->cluster, &slots_user,
-		       (struct rlk_slot *)(permit + 1), options->permits);
-	atomic_init(&permit->held, -1);
+	atomic_init(&permit->held, NULL);
 	permit->on_waiting = options->on_waiting;
 	permit->handle.is_permit = true;
 	permit->handle.client = client;
 	/* NOLINTNEXTLINE(*NonNullParamChecker): check() fails if the name is NULL. */
-	permit->handle.resource = memcpy((char *)permit + size, resources->bytes, len);
+	permit->handle.resource = memcpy(permit + 1, resources->bytes, len);
+	memcpy((char *)(permit + 1) + len + 1, permit->handle.resource, len);
 	permit->handle.resource_len = len;
 	permit->handle.cb[RLK_AT_RISK] = options->on_at_risk;
 	permit->handle.cb[RLK_LOST] = options->on_lost;
 	*rlk_data_of(&permit->handle, RLK_LOST) = options->data;
-	status = create_locks(permit, (char *)permit + size, options);
+	status = open_slots(permit, options);
 	if (status != 0) {
-		rlk_permit_discard(&permit->handle);
+		destroy(permit);
 		return status;
 	}
 	*lock = &permit->handle;

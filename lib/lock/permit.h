@@ -14,14 +14,15 @@ struct rlk_slot_error {
 	struct rlk_slot *slot;
 };
 
-/* The slots and the name are stored after this struct. */
+/* The name is stored after this struct, and then once more with room for the suffix of a slot. */
 struct rlk_permit {
 	struct redlock_allocator allocator; /* The client may be freed with the last slot. */
 	struct rlk_slots slots;
-	_Atomic int held;	       /* The slot that is held, or -1. Any thread may read it. */
-	unsigned due;		       /* Callbacks of slots that are pending or running. */
-	bool releasing;		       /* The release may have no callback. */
-	bool freed;		       /* The memory remains until no callback is due. */
+	struct redlock_lock_options options; /* For the locks of the slots. */
+	struct rlk_slot *_Atomic held;	     /* NULL: none is. Any thread may read it. */
+	unsigned due;			     /* Callbacks of slots that are pending or running. */
+	bool releasing;			     /* The release may have no callback. */
+	bool freed;			     /* The memory remains until no callback is due. */
 	struct redlock_lock *lost;     /* The slot whose lost lease may still have keys, or NULL. */
 	struct rlk_slot_error refusal; /* The latest in this acquire. */
 	struct rlk_slot_error stop;    /* The acquire was stopped, and its callback is due. */
@@ -37,10 +38,10 @@ static inline struct rlk_permit *rlk_permit_of(const struct redlock_lock *lock)
 	return RLK_CONTAINER_OF(lock, struct rlk_permit, handle);
 }
 
-/* Returns the lock of @slot, or NULL for -1. */
-static inline struct redlock_lock *rlk_slot_lock(const struct rlk_permit *permit, int slot)
+/* Returns the lock of @slot, which may be NULL. */
+static inline struct redlock_lock *rlk_slot_lock(const struct rlk_slot *slot)
 {
-	return slot < 0 ? NULL : rlk_lock_of(permit->slots.slot[slot].lock);
+	return slot == NULL ? NULL : rlk_lock_of(slot->lock);
 }
 
 /* Returns 0, or REDLOCK_EINVAL if the number is out of range. */

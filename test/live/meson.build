@@ -55,7 +55,8 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'clos
     'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',
     'queue_acl',
     'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
-    'scripts_gone', 'semaphore', 'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
+    'scripts_gone', 'semaphore', 'semaphore_crowd',
+    'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
     'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'term_vs_sim', 'two_lists',
     'unless_held', 'url', 'wakeups', 'warnings', 'without_scripts', 'without_scripts_handover']
   test('live ' + theme,

@@ -196,7 +196,7 @@ RIG_TEST(a_permit_remembers_an_outage_while_it_tries_the_next_slots, rig_3)
 
 	rig_do("CONFIG SET min-replicas-to-write 1");
 	ck_assert_int_eq(redlock_acquire(lock, REDLOCK_WAIT_FOREVER, outcome_take, &outcome), 0);
-	while (rlk_permit_of(lock)->slots.tried == 1) {
+	while (rlk_permit_of(lock)->slots.refused == 0) {
 		loop_turn(&rig.loop);
 	}
 	rlk_lock_time_out(lock);

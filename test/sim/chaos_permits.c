@@ -6,7 +6,7 @@
 #include "permit.h"
 
 #define PERMITS 2
-#define USERS 4
+#define USERS 6
 #define PERMITS_PERCENT 10
 
 static struct sim_permit users[USERS];
@@ -15,7 +15,7 @@ static uint32_t acts; /* Ordinal. */
 
 static bool is_there(const struct sim_permit *user)
 {
-	return !user->locks[0]->client->killed && !user->locks[0]->client->closing;
+	return !user->seat->client->killed && !user->seat->client->closing;
 }
 
 static void on_tell(struct sim_permit *user, enum rlk_event news, int status)
@@ -30,7 +30,7 @@ static void check_one_slot(const struct sim_permit *user)
 	for (unsigned i = 0; i < PERMITS; i++) {
 		const struct sim_lock *lock = user->locks[i];
 
-		sim_fail_if(sim_held(lock) && lock != user->held &&
+		sim_fail_if(lock != NULL && sim_held(lock) && lock != user->held &&
 				    lock->pending[RLK_ACQUIRED] == 0,
 			    "client %u keeps %s, which is not its permit", lock->client->index,
 			    lock->resource);
@@ -39,7 +39,7 @@ static void check_one_slot(const struct sim_permit *user)
 
 static void act(struct sim_permit *user, struct sim_dice *dice)
 {
-	if (!is_there(user) || user->locks[0]->client->paused) {
+	if (!is_there(user) || user->seat->client->paused) {
 		return;
 	}
 	check_one_slot(user);
@@ -76,16 +76,18 @@ void chaos_permits_start(void)
 	struct sim_dice dice = dice_for(sim->seed, CHAOS_PERMITS);
 	struct rlk_lock_config config = {
 		.ttl_ms = chaos->ttl_ms, .at_risk_ms = chaos->ttl_ms / 3, .fence = chaos->fenced};
+	unsigned clients;
 
 	acts = user_count = 0;
 	/* Locks on several resources use the rest of the SIM_KEYS_MAX names. */
 	if (chaos->several || !dice_chance(&dice, PERMITS_PERCENT)) {
 		return;
 	}
+	clients = (unsigned)dice_between(&dice, 1, chaos->client_count);
 	for (; user_count < USERS; user_count++) {
 		config.auto_renew = dice_chance(&dice, 50);
-		sim_permit_init(&users[user_count],
-				chaos->clients[user_count % chaos->client_count], PERMITS, &config);
+		sim_permit_init(&users[user_count], chaos->clients[user_count % clients], PERMITS,
+				&config);
 		users[user_count].on_tell = on_tell;
 	}
 	chaos_next(CHAOS_PERMITS, 0, sim->now_us, on_act, NULL);

@@ -16,7 +16,9 @@ static struct sim_permit *permit_of(const struct rlk_slot *slot)
 
 static struct sim_lock *lock_of(const struct rlk_slot *slot)
 {
-	return permit_of(slot)->locks[slot - slot->slots->slot];
+	const struct sim_permit *permit = permit_of(slot);
+
+	return slot == &permit->slots.seat ? permit->seat : permit->locks[slot->index];
 }
 
 static void tell(struct sim_permit *permit, enum rlk_event news, int status)
@@ -24,6 +26,11 @@ static void tell(struct sim_permit *permit, enum rlk_event news, int status)
 	if (permit->on_tell != NULL) {
 		permit->on_tell(permit, news, status);
 	}
+}
+
+static int park(struct rlk_slot *seat, uint64_t deadline_us)
+{
+	return sim_park(lock_of(seat), deadline_us);
 }
 
 static int acquire(struct rlk_slot *slot, uint64_t wait_ms)
@@ -68,19 +75,31 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 	}
 }
 
+static int create(struct rlk_slots *slots, unsigned index, struct rlk_slot **slot)
+{
+	struct sim_permit *permit = permit_of(&slots->seat);
+	struct sim_lock *lock =
+		sim_lock_new(permit->seat->client, sim_slot_name(index), &slots->seat.lock->config);
+
+	if (lock == NULL) {
+		return REDLOCK_ENOMEM;
+	}
+	permit->locks[index] = lock;
+	permit->slot[index] = (struct rlk_slot){.slots = slots, .lock = lock->core, .index = index};
+	lock->data = *slot = &permit->slot[index];
+	lock->on_tell = on_tell;
+	return 0;
+}
+
 void sim_permit_init(struct sim_permit *permit, struct sim_client *client, unsigned count,
 		     const struct rlk_lock_config *config)
 {
-	static const struct rlk_slots_user user = {acquire, cancel, done};
+	static const struct rlk_slots_user user = {create, park, acquire, cancel, done};
 
-	*permit = (struct sim_permit){0};
-	rlk_slots_init(&permit->slots, &client->cluster, &user, permit->slot, count);
-	for (unsigned i = 0; i < count; i++) {
-		permit->locks[i] = sim_lock_new(client, sim_slot_name(i), config);
-		permit->locks[i]->data = &permit->slot[i];
-		permit->locks[i]->on_tell = on_tell;
-		permit->slot[i].lock = permit->locks[i]->core;
-	}
+	*permit = (struct sim_permit){.seat = sim_lock_new(client, sim_slot_name(0), config)};
+	permit->seat->data = &permit->slots.seat;
+	permit->seat->on_tell = on_tell;
+	rlk_slots_init(&permit->slots, permit->seat->core, &user, count);
 }
 
 void sim_permit_acquire(struct sim_permit *permit, uint64_t wait_ms)

@@ -8,8 +8,8 @@
 struct sim_permit {
 	struct rlk_slots slots;
 	struct rlk_slot slot[SIM_KEYS_MAX];
-	struct sim_lock *locks[SIM_KEYS_MAX];
-	struct sim_lock *held; /* The lock of the permit, or NULL. */
+	struct sim_lock *seat, *locks[SIM_KEYS_MAX]; /* NULL until the slot is needed. */
+	struct sim_lock *held;			     /* The lock of the permit, or NULL. */
 	bool waits;
 	int status; /* Of the last acquire. */
 	/* The end of an acquire, and the events of the permit; may be NULL. */
