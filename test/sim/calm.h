@@ -46,6 +46,7 @@ struct calm {
 	enum calm_outage outage;
 	unsigned restarts;  /* So far. */
 	uint64_t outage_us; /* When a node last went away. */
+	uint64_t restart_pause_ms;
 	uint32_t ttl_ms;
 	uint64_t trip_us; /* The longest round trip to a healthy node. */
 	unsigned permits; /* 0: the workers use locks. */
@@ -71,6 +72,10 @@ void calm_play_stream(struct sim_dice *dice);
 
 /* calm_turns.c: readers and writers take turns. Returns false if the options rule that out. */
 bool calm_play_turns(struct sim_dice *dice);
+
+/* calm_crowd.c. Few seeds have a crowd, because it takes long. */
+#define CALM_CROWD_EVERY 50
+void calm_play_crowd(struct sim_dice *dice);
 
 /* calm_worker.c */
 void calm_worker_start(struct calm_worker *worker);
