@@ -50,7 +50,7 @@ class Redlock {
     this.#client = this.#lifetime.client;
     this.#owner = {
       over: (id) => this.#over(id),
-      watch: new Watch((name) => [...this.#holdings.values()].some((other) => other.name === name && other.lock.held)),
+      watch: new Watch(() => this.#holdings.values()),
     };
     if (this.#client.warning) warn(this.#client.warning);
     const { trace, onQuorum } = this.#options;

@@ -65,6 +65,7 @@ class Holding {
     this.client = client;
     this.id = id;
     this.name = name;
+    this.grantedAt = this.#since;
     this.#owner = owner;
     this.#onWaiting = onWaiting;
     this.#token = token;
@@ -158,6 +159,7 @@ class Holding {
     delete this.#pending[event];
     // It may have been granted at the very moment of the cancellation: when it is dropped, the library releases or leaves it.
     const ended = !this.#begun ? error ?? canceled : event === 'released' || (event === 'left' && !error);
+    if (!this.#begun) this.grantedAt = Math.floor(now());
     this.#begun = true;
     this.#isDone ||= event === 'left' && !error;
     this.#canceled = undefined;

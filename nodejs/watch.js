@@ -13,8 +13,8 @@ class Watch {
   // The restart guard has a pause of its own: it often follows an outage, whose warning must not hide it.
   #warned = { guard: -Infinity, other: -Infinity };
 
-  /** @param isOurs(name) says whether this client has that lock. */
-  constructor(isOurs) { this.isOurs = isOurs; }
+  /** @param holdings() returns the locks that this client holds or waits for. */
+  constructor(holdings) { this.holdings = holdings; }
 
   /** The library has reported why a lock waits that has no onWaiting. */
   on(why, since) {
@@ -22,10 +22,16 @@ class Watch {
     if (why.code !== 'EHELD') {
       const isGuard = why.servers.some(({ vote }) => vote === 'withheld');
       this.#warn(isGuard ? 'guard' : 'other', `${why.message}; waiting for ${seconds} s`);
-    } else if (seconds >= AFTER_OURS_S && this.isOurs(why.lock)) {
+    } else if (seconds >= AFTER_OURS_S && this.#isKept(why.lock)) {
       this.#warn('other',
         `lock '${shown(why.lock)}': this client has been waiting for ${seconds} s for a lock that it already holds: release the lock first`);
     }
+  }
+
+  /** A long wait is normal if the client's tasks take turns, or share the permits of a semaphore. */
+  #isKept(name) {
+    return [...this.holdings()].some((other) =>
+      other.name === name && now() - other.grantedAt >= AFTER_OURS_S * 1000 && other.lock.held && other.lock.permit < 0);
   }
 
   #warn(kind, text) {
