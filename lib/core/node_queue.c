@@ -346,6 +346,17 @@ struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 	return rlk_step(RLK_STAY, 0);
 }
 
+/* The quorum does not pace joins that go to a single node, so that node does. */
+static void catch_up(struct rlk_lock *lock, struct rlk_node *node, uint64_t now_us)
+{
+	if (node->in_flight < node->cluster->config.pace) {
+		join_node(lock, node, now_us);
+	} else {
+		lock->votes[node->index].too_busy = true;
+		join_later(node, now_us);
+	}
+}
+
 static void rejoin_waiting_locks(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
@@ -356,7 +367,7 @@ static void rejoin_waiting_locks(struct rlk_node *node, uint64_t now_us)
 		}
 		lock->votes[node->index].outdated = true;
 		if (!rlk_admission_wait(lock)) {
-			join_node(lock, node, now_us);
+			catch_up(lock, node, now_us);
 		}
 	}
 }
@@ -373,7 +384,7 @@ void rlk_node_join_again(struct rlk_node *node, uint64_t now_us)
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
 		if (lock->state == RLK_WAITING && lock->votes[node->index].too_busy &&
 		    !lock->acquiring.awaits_admission) {
-			join_node(lock, node, now_us);
+			catch_up(lock, node, now_us);
 		}
 	}
 }

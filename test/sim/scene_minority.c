@@ -204,6 +204,25 @@ TEST(a_try_on_connections_that_died_silently_gets_a_round_on_new_ones)
 	}
 }
 
+TEST(waiters_do_not_flood_a_node_that_comes_back)
+{
+	scene_new(3);
+	sim->config.pace = 2;
+	scene_enter();
+	for (unsigned i = 0; i < SIM_KEYS_MAX; i++) {
+		scene_holding(sim_lock_new(alice, sim_slot_name(i), NULL));
+		scene_waiting(sim_lock_new(bob, sim_slot_name(i), NULL));
+	}
+	sim_run(1 * S);
+	sim->servers[0].asked[RLK_OP_JOIN] = 0;
+	sim_deafen(bob, 0);
+	while (sim->servers[0].asked[RLK_OP_JOIN] < SIM_KEYS_MAX) {
+		ck_assert(sim_step());
+		ck_assert_uint_le(bob->nodes[0].in_flight, 2);
+	}
+	ck_assert_uint_lt(sim_elapsed_us(), 2 * S);
+}
+
 TEST(acquires_do_not_crowd_out_a_renewal)
 {
 	struct sim_lock *lock;
