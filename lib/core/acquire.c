@@ -4,7 +4,7 @@
  *   2. Count the grants as they arrive, until they are a quorum or cannot become one.
  *   3. Read the clock again. The lease is won only if enough of its validity is left.
  *   4. Otherwise the round is lost, and steps.c releases its keys on every node that did not
- * clearly refuse them.
+ *      clearly refuse them.
  *
  * Safety rests on these steps alone. Whether and when another round follows is up to retries.c. */
 #include "lock_parts.h"
@@ -29,8 +29,8 @@ static bool is_too_late_to_inherit(const struct rlk_lock *lock, uint64_t now_us)
 	       now_us >= lock->acquiring.inherited_until_us;
 }
 
-/* Does the deadline of the wait cut this attempt short? The first attempt, with its
- * repeats, is always finished. */
+/* Does the deadline of the wait cut this attempt short? The first attempt, with its repeats, is
+ * always finished. */
 static bool ends_with_wait(const struct rlk_lock *lock)
 {
 	return lock->acquiring.deadline_us != 0 && lock->acquiring.retries;
@@ -70,32 +70,28 @@ static struct rlk_step ask(struct rlk_lock *lock, uint32_t nodes, enum rlk_op op
 	return rlk_acquire_decide(lock);
 }
 
-/* The probe node has not refused: it has granted, or is slow, or hangs. The others have the whole
- * node timeout from now on, however long it took. */
+/* The others have the whole node timeout from now on, however long the probe has taken. */
 static struct rlk_step ask_the_others(struct rlk_lock *lock)
 {
-	lock->acquiring.probes = 0;
-	lock->acquiring.probe_open = false;
-	return ask(lock, ~(UINT32_C(1) << lock->acquiring.probe_node), RLK_OP_ACQUIRE,
-		   rlk_now(lock->cluster));
+	uint32_t others = lock->acquiring.unasked;
+
+	lock->acquiring.unasked = lock->acquiring.probes = 0;
+	return ask(lock, others, RLK_OP_ACQUIRE, rlk_now(lock->cluster));
 }
 
 struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 {
 	lock->cluster->counts.rounds++;
 	lock->attempts++;
-	lock->acquiring.probe_open = false;
 	rlk_votes_open(lock, rlk_now(lock->cluster));
 	lock->round.until_us = latest_us(lock, lock->round.start_us);
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH); /* No key need be set for that. */
 	}
-	if (op == RLK_OP_ACQUIRE && (lock->acquiring.retries || lock->acquiring.repeats != 0) &&
-	    rlk_probe_ask(lock)) {
-		return rlk_step(RLK_STAY, 0);
+	if (lock->acquiring.retries || lock->acquiring.repeats != 0) {
+		rlk_probe_choose(lock);
 	}
-	lock->acquiring.probes = 0;
-	return ask(lock, RLK_ALL_NODES, op, lock->round.start_us);
+	return ask(lock, ~lock->acquiring.unasked, op, lock->round.start_us);
 }
 
 /* ---- Count the votes ------------------------------------------------------------------------- */
@@ -207,10 +203,11 @@ static bool is_open(const struct rlk_lock *lock)
 
 struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 {
-	if (lock->acquiring.probe_open && !lock->round.closed) {
-		return lock->votes[lock->acquiring.probe_node].vote == REDLOCK_VOTE_HELD
-			       ? rlk_step(RLK_LOSE, REDLOCK_EHELD)
-			       : ask_the_others(lock);
+	if (lock->acquiring.unasked != 0 && !lock->round.closed) {
+		if (rlk_probe_is_refused(lock)) {
+			return rlk_step(RLK_LOSE, REDLOCK_EHELD);
+		}
+		return rlk_probe_waits(lock) ? rlk_step(RLK_STAY, 0) : ask_the_others(lock);
 	}
 	if (lock->round.verdict == RLK_WON) {
 		return waits_for_all(lock) ? rlk_step(RLK_STAY, 0) : win(lock);
@@ -232,13 +229,10 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 		lock->round.until_us = latest_us(lock, left_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 	}
-	if (lock->acquiring.probe_open && now_us < lock->round.until_us) {
-		return ask_the_others(lock);
-	}
 	if (lock->acquiring.confirm_until_us != 0 && now_us >= lock->acquiring.confirm_until_us) {
 		rlk_node_queue_patience_over(lock);
 	}
-	if (lock->acquiring.confirm_until_us == 0 && !lock->acquiring.probe_open) {
+	if (lock->acquiring.confirm_until_us == 0) {
 		rlk_retries_ask_refusers(lock, now_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 		step = rlk_acquire_decide(lock);
@@ -246,8 +240,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 	if (step.next == RLK_STAY && now_us >= lock->round.until_us &&
 	    lock->round.verdict != RLK_NO_QUORUM && ends_too_early(lock, now_us)) {
 		/* This attempt was cut short: report the outcome of the one before. */
-		return rlk_step(RLK_LOSE, now_us >= lock->acquiring.deadline_us &&
-							  lock->acquiring.last_status != 0
+		return rlk_step(RLK_LOSE, lock->acquiring.last_status != 0
 						  ? lock->acquiring.last_status
 						  : REDLOCK_EEXPIRED);
 	}

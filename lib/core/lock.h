@@ -78,9 +78,8 @@ struct rlk_acquiring {
 	uint32_t notified;	     /* Nodes that have notified us. */
 	uint32_t refusers;	     /* Nodes that have refused since taken.c last looked. */
 	uint32_t refused;	     /* Nodes that had another key when they were last asked. */
-	uint8_t probe_node;
-	uint8_t probes;		     /* Consecutive rounds that have asked only that node. */
-	bool probe_open;	     /* It has not answered, so no other node is asked yet. */
+	uint32_t unasked;	     /* Nodes that this round asks only after the probe: probe.c. */
+	uint8_t probes;		     /* Consecutive rounds that have asked only the probe node. */
 	uint8_t false_notifications; /* Notifications that came to nothing. */
 	uint8_t fence_retries;	     /* Attempts repeated at once for another fencing token. */
 	bool retries;		     /* The first attempt is over, with its repeats. */

@@ -1,4 +1,4 @@
-/* probe.c - ask one node first, so that competing clients do not split the votes again.
+/* probe.c - ask some nodes first, so that competing clients do not split the votes again.
  *
  * The first round of an acquire asks all nodes at once, which is fastest if no other client asks.
  * Later rounds ask a *probe node* alone: the first one that answers promptly, which is the same for
@@ -7,48 +7,77 @@
  *
  * A single node must not decide for long, because its key may be left from a dead client, so some
  * rounds ask all nodes at once again. The others are also asked if the probe node takes longer than
- * a healthy one. */
+ * a healthy one.
+ *
+ * The last repeat after a tie (retries.c) waits for slow nodes. It probes those and the ones that
+ * have refused, so that it holds no key meanwhile that the holder or a rival needs. */
 #include "lock_parts.h"
 #include "reuse.h"
 #include "validity.h"
 #include "votes.h"
 
-/* Returns RLK_NODES_MAX if the nodes that can be asked are no quorum, because a refusal from the
- * probe node would then report an outage as "held by another owner". */
-static unsigned probe_node_of(const struct rlk_lock *lock, uint64_t now_us)
+#define ALL_AT_ONCE_EVERY 4
+
+/* The nodes that can be asked, and answer promptly. There are none if those that can be asked are
+ * no quorum, because a refusal from the probe node would then report an outage as "held". */
+static uint32_t find_prompt(const struct rlk_lock *lock, uint64_t now_us)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
-	uint32_t voters = rlk_nodes_voters(cluster, now_us) & rlk_lists_nodes(&cluster->lists);
-	unsigned i, probe = RLK_NODES_MAX;
+	uint32_t voters = rlk_nodes_voters(cluster, now_us) & rlk_lists_nodes(&cluster->lists),
+		 prompt = 0;
+	unsigned i;
 
-	for (i = cluster->node_count; i-- > 0;) {
+	for (i = 0; i < cluster->node_count; i++) {
 		uint32_t bit = voters & UINT32_C(1) << i;
 
 		if (bit != 0 && rlk_reuse_excludes(lock->attempt, i)) {
 			voters &= ~bit;
 		} else if (now_us < rlk_nodes_prompt_until_us(cluster, bit)) {
-			probe = i;
+			prompt |= bit;
 		}
 	}
-	return rlk_lists_agree(&cluster->lists, voters) ? probe : RLK_NODES_MAX;
+	return rlk_lists_agree(&cluster->lists, voters) ? prompt : 0;
 }
 
-bool rlk_probe_ask(struct rlk_lock *lock)
+void rlk_probe_choose(struct rlk_lock *lock)
 {
-	uint64_t start_us = lock->round.start_us, others_us, latest_us;
-	unsigned probe =
-		rlk_retries_may_probe(lock) ? probe_node_of(lock, start_us) : RLK_NODES_MAX;
+	struct rlk_acquiring *acquiring = &lock->acquiring;
+	uint32_t prompt =
+		lock->attempt->ticket.seq == 0 ? find_prompt(lock, lock->round.start_us) : 0;
+	unsigned most = acquiring->repeats == 0 ? ALL_AT_ONCE_EVERY - 1 : 1;
+	bool is_last = acquiring->repeats == RLK_REPEATS_MAX;
 
-	if (probe == RLK_NODES_MAX || rlk_attempt_ask(lock->attempt, probe, RLK_OP_ACQUIRE,
-						      lock->round.serial, start_us) != RLK_YES) {
-		return false;
+	if (!is_last && prompt != 0 && acquiring->probes < most) {
+		acquiring->unasked = ~(UINT32_C(1) << __builtin_ctz(prompt));
+		acquiring->probes++;
+	} else {
+		acquiring->unasked = is_last ? prompt & ~acquiring->refused : 0;
+		acquiring->probes = 0;
 	}
-	lock->acquiring.probe_node = (uint8_t)probe;
-	lock->acquiring.probes++;
-	lock->acquiring.probe_open = true;
+}
+
+bool rlk_probe_is_refused(const struct rlk_lock *lock)
+{
+	return lock->acquiring.probes != 0 &&
+	       lock->votes[__builtin_ctz(~lock->acquiring.unasked)].vote == REDLOCK_VOTE_HELD;
+}
+
+bool rlk_probe_waits(struct rlk_lock *lock)
+{
+	const struct rlk_round *round = &lock->round;
+	uint32_t unasked = lock->acquiring.unasked;
+	uint64_t now_us = rlk_now(lock->cluster), at_us = 0;
 	/* With a short lease, the other nodes need most of the round. */
-	latest_us = rlk_later(start_us, rlk_until(lock->round.until_us, start_us) / 4);
-	others_us = rlk_nodes_prompt_until_us(lock->cluster, UINT32_C(1) << probe);
-	rlk_lock_wake_at(lock, others_us < latest_us ? others_us : latest_us);
-	return true;
+	uint64_t latest_us = round->start_us + rlk_until(round->until_us, round->start_us) / 4;
+
+	if (lock->acquiring.probes != 0) {
+		at_us = rlk_nodes_prompt_until_us(lock->cluster,
+						  rlk_round_open_votes(round) & ~unasked);
+	} else if (round->verdict == RLK_VOTING &&
+		   !rlk_round_is_enough(round, round->yes | unasked)) {
+		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->cluster));
+	}
+	at_us = at_us < latest_us ? at_us : latest_us;
+	rlk_lock_wake_at(lock, at_us);
+	return now_us < at_us || now_us >= round->until_us;
 }

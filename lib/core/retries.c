@@ -16,9 +16,7 @@
 #include "validity.h"
 #include "votes.h"
 
-#define REPEATS_MAX 6
 #define SPLITS_MAX 3
-#define ALL_AT_ONCE_EVERY 4
 #define RELEASE_LOOK_US 1000
 
 /* ---- Repeating a round ----------------------------------------------------------------------- */
@@ -77,7 +75,7 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 		hopeful &= ~acquiring->refused;
 	}
 	if ((status != REDLOCK_EHELD && status != REDLOCK_ENOQUORUM) ||
-	    acquiring->repeats == REPEATS_MAX ||
+	    acquiring->repeats == RLK_REPEATS_MAX ||
 	    (acquiring->retries && now_us >= acquiring->deadline_us) ||
 	    !rlk_lists_agree(&needed, hopeful)) {
 		acquiring->repeats = 0;
@@ -95,23 +93,12 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 {
 	uint64_t most_us = 2 * rlk_nodes_patience_us(lock->cluster);
-	uint64_t limit_us = most_us >> (REPEATS_MAX - lock->acquiring.repeats);
+	uint64_t limit_us = most_us >> (RLK_REPEATS_MAX - lock->acquiring.repeats);
 
 	if (lock->acquiring.repeats == 1 && status == REDLOCK_EHELD) {
 		return 0;
 	}
 	return rlk_pause_us(limit_us, limit_us, 0, &lock->cluster->random);
-}
-
-bool rlk_retries_may_probe(const struct rlk_lock *lock)
-{
-	if (lock->attempt->ticket.seq != 0) {
-		return false;
-	}
-	if (lock->acquiring.repeats == 0) {
-		return lock->acquiring.probes + 1 < ALL_AT_ONCE_EVERY;
-	}
-	return lock->acquiring.probes == 0 && lock->acquiring.repeats < REPEATS_MAX;
 }
 
 bool rlk_retries_break_tie(struct rlk_lock *lock)
@@ -123,7 +110,7 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	    !rlk_round_is_enough(round, (round->yes | round->no) & ~rlk_fence_out_of_reach(lock))) {
 		return false;
 	}
-	if (lock->acquiring.repeats == REPEATS_MAX) {
+	if (lock->acquiring.repeats == RLK_REPEATS_MAX) {
 		rlk_lock_wake_at(lock, rlk_later(rlk_now(lock->cluster),
 						 rlk_nodes_patience_us(lock->cluster)));
 		return false;
@@ -140,7 +127,8 @@ void rlk_retries_ask_refusers(struct rlk_lock *lock, uint64_t now_us)
 {
 	unsigned i;
 
-	for (i = 0; lock->acquiring.repeats == REPEATS_MAX && i < lock->cluster->node_count; i++) {
+	for (i = 0; lock->acquiring.repeats == RLK_REPEATS_MAX && i < lock->cluster->node_count;
+	     i++) {
 		/* After anything but a clean refusal, the key may be set, and must stay claimed. */
 		if (lock->votes[i].vote == REDLOCK_VOTE_HELD &&
 		    lock->attempt->claims[i].state == RLK_CLAIM_NONE) {
@@ -165,7 +153,7 @@ bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 				     node->first->asked_us <= lock->decided_us)
 			  << i;
 	}
-	if (behind == 0 || (lock->acquiring.repeats < REPEATS_MAX &&
+	if (behind == 0 || (lock->acquiring.repeats < RLK_REPEATS_MAX &&
 			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
 		return false;
 	}

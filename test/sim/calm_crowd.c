@@ -255,10 +255,12 @@ static void draw_crowd(struct sim_dice *dice)
 	crowd.grants = 0;
 	crowd.tries_left = TRIES;
 	crowd.unfinished = TASKS + 1;
-	/* The limits of a client are scaled down like the crowd. */
-	sim->config.max_in_flight = IN_FLIGHT_MAX;
+	/* The limits of a client are scaled down like the crowd. Law of resources: at a lock,
+	 * admission.c still starts one task each millisecond, which does not scale down. */
+	sim->config.max_in_flight =
+		IN_FLIGHT_MAX + (calm.permits == 0 ? 4 * (uint32_t)calm.trip_us / 1000 : 0);
 	for (unsigned i = 0; i < crowd.clients; i++) {
-		chaos->clients[i]->cluster.config.max_in_flight = IN_FLIGHT_MAX;
+		chaos->clients[i]->cluster.config.max_in_flight = sim->config.max_in_flight;
 		chaos->clients[i]->cluster.config.pace = IN_FLIGHT_MAX / 4;
 	}
 }

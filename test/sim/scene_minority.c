@@ -146,7 +146,10 @@ TEST(a_round_that_waits_for_a_slow_vote_notices_that_the_leftover_key_is_gone)
 	scene(3);
 	impair("ooh");
 	scene_taken(0, 1, 200);
-	lock = scene_holding(scene_lock(alice));
+	lock = scene_lock(alice);
+	ck_assert_int_eq(sim_acquire(lock, 0), 0);
+	ck_assert_uint_eq(scene_keys_after(150 * MS), 1); /* It keeps nobody out meanwhile. */
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), 0);
 	ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 230 * MS);
 	ck_assert(scene_is_full(lock));
 }
@@ -221,6 +224,19 @@ TEST(waiters_do_not_flood_a_node_that_comes_back)
 		ck_assert_uint_le(bob->nodes[0].in_flight, 2);
 	}
 	ck_assert_uint_lt(sim_elapsed_us(), 2 * S);
+}
+
+TEST(a_handover_that_comes_too_late_is_followed_by_an_ordinary_round)
+{
+	struct sim_lock *first = alice_holds(3, scene_lock),
+			*second = scene_waiting(scene_lock(alice));
+
+	scene_slow_answers(5 * MS, 0);
+	sim_run(scene_until_us(first) - sim_client_now(alice) - 3 * MS);
+	scene_let_go(first);
+	sim_run(4 * MS);
+	ck_assert_int_eq(sim_acquired(first, 1), REDLOCK_ETIMEDOUT);
+	ck_assert_int_eq(sim_heard(second, RLK_ACQUIRED), 0);
 }
 
 TEST(acquires_do_not_crowd_out_a_renewal)

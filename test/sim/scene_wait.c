@@ -245,7 +245,7 @@ TEST(a_probe_node_that_hangs_costs_a_waiter_no_more_than_a_moment)
 	sim_run(S);
 	scene_let_go(of_bob);
 	sim_run(3 * MS);
-	scene_until(lock->core->acquiring.probe_open);
+	scene_until(lock->core->acquiring.unasked != 0);
 	sim_pause(0);
 	ck_assert_uint_le(scene_until_had_us(lock), 25 * MS);
 	for (i = 1; i < 5; i++) {
@@ -268,7 +268,7 @@ TEST(an_acquire_that_tries_once_is_not_told_of_an_outage_where_one_node_hangs)
 		scene_taken(2, 5, 3);
 		lock = scene_lock_ttl(alice, ttls_ms[i]);
 		ck_assert_int_eq(sim_acquire(lock, 0), 0);
-		scene_until(lock->core->acquiring.probe_open);
+		scene_until(lock->core->acquiring.unasked != 0);
 		sim_pause(0);
 		ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
 	}
