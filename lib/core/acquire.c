@@ -99,6 +99,10 @@ struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
 		       const struct rlk_answer *answer)
 {
+	if (request->op == RLK_OP_REMAINING) {
+		rlk_retries_watched(lock, node, request, answer);
+		return;
+	}
 	switch (answer->kind) {
 	case RLK_YES:
 		if (lock->round.no != 0 && !request->late &&
@@ -233,7 +237,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 		rlk_node_queue_patience_over(lock);
 	}
 	if (lock->acquiring.confirm_until_us == 0) {
-		rlk_retries_ask_refusers(lock, now_us);
+		rlk_retries_watch(lock, now_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 		step = rlk_acquire_decide(lock);
 	}

@@ -73,7 +73,7 @@ bool rlk_probe_waits(struct rlk_lock *lock)
 	if (lock->acquiring.probes != 0) {
 		at_us = rlk_nodes_prompt_until_us(lock->cluster,
 						  rlk_round_open_votes(round) & ~unasked);
-	} else if (round->verdict == RLK_VOTING &&
+	} else if (round->verdict == RLK_VOTING && rlk_retries_is_patient(lock) &&
 		   !rlk_round_is_enough(round, round->yes | unasked)) {
 		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->cluster));
 	}

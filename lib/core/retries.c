@@ -6,10 +6,12 @@
  *
  * The rule also lets a round give up on slow nodes. In a *tie*, a quorum has answered but is
  * divided, and the competing clients block each other with their grants. Another round among the
- * prompt nodes settles that sooner than a slow vote would. However, the refusals may be for a dead
- * client's keys, so the last repeat waits for every vote, and meanwhile keeps asking the nodes that
- * refused. The pauses before it add up to more time than any rival takes to give up its side of a
- * tie. */
+ * prompt nodes settles that sooner than a slow vote would, and the pauses between the repeats add
+ * up to more time than any rival takes to give up its side.
+ *
+ * However, the refusals may be for a dead client's keys. So the last repeat is *patient*: it waits
+ * for the slow votes. Meanwhile it watches the prompt nodes, because a live owner soon releases its
+ * keys, or copies them to the other nodes. */
 #include "early.h"
 #include "lock_parts.h"
 #include "parts.h"
@@ -101,6 +103,19 @@ uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 	return rlk_pause_us(limit_us, limit_us, 0, &lock->cluster->random);
 }
 
+/* ---- Ties ------------------------------------------------------------------------------------ */
+
+bool rlk_retries_is_patient(const struct rlk_lock *lock)
+{
+	uint32_t freed = lock->round.yes;
+	unsigned i;
+
+	for (i = 0; i < lock->cluster->node_count; i++) {
+		freed |= (uint32_t)(lock->votes[i].fence != RLK_FENCE_FINE) << i;
+	}
+	return lock->acquiring.repeats == RLK_REPEATS_MAX && (lock->acquiring.refused & freed) == 0;
+}
+
 bool rlk_retries_break_tie(struct rlk_lock *lock)
 {
 	const struct rlk_round *round = &lock->round;
@@ -110,7 +125,7 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	    !rlk_round_is_enough(round, (round->yes | round->no) & ~rlk_fence_out_of_reach(lock))) {
 		return false;
 	}
-	if (lock->acquiring.repeats == RLK_REPEATS_MAX) {
+	if (rlk_retries_is_patient(lock)) {
 		rlk_lock_wake_at(lock, rlk_later(rlk_now(lock->cluster),
 						 rlk_nodes_patience_us(lock->cluster)));
 		return false;
@@ -123,18 +138,44 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	return false;
 }
 
-void rlk_retries_ask_refusers(struct rlk_lock *lock, uint64_t now_us)
+/* Does a refusal say how long the other lease lasts? It does for a reader and for several
+ * resources; other locks have to ask. */
+static bool is_told(const struct rlk_lock *lock)
 {
+	return lock->config.shared || rlk_is_several(lock->name);
+}
+
+void rlk_retries_watch(struct rlk_lock *lock, uint64_t now_us)
+{
+	struct rlk_attempt *attempt = lock->attempt;
 	unsigned i;
 
-	for (i = 0; lock->acquiring.repeats == RLK_REPEATS_MAX && i < lock->cluster->node_count;
-	     i++) {
+	if (!rlk_retries_is_patient(lock)) {
+		return;
+	}
+	for (i = 0; i < lock->cluster->node_count; i++) {
 		/* After anything but a clean refusal, the key may be set, and must stay claimed. */
-		if (lock->votes[i].vote == REDLOCK_VOTE_HELD &&
-		    lock->attempt->claims[i].state == RLK_CLAIM_NONE) {
-			rlk_attempt_ask(lock->attempt, i, RLK_OP_ACQUIRE, lock->round.serial,
-					now_us);
+		if (attempt->claims[i].state != RLK_CLAIM_NONE ||
+		    attempt->claims[i].unanswered != 0) {
+			continue;
 		}
+		if (lock->votes[i].vote == REDLOCK_VOTE_HELD) {
+			rlk_attempt_ask(attempt, i, RLK_OP_ACQUIRE, lock->round.serial, now_us);
+		} else if ((lock->acquiring.unasked >> i & 1) != 0 && !is_told(lock)) {
+			rlk_attempt_ask(attempt, i, RLK_OP_REMAINING, lock->round.serial, now_us);
+		}
+	}
+}
+
+void rlk_retries_watched(struct rlk_lock *lock, unsigned node, const struct rlk_request *request,
+			 const struct rlk_answer *answer)
+{
+	uint32_t bit = lock->acquiring.unasked & UINT32_C(1) << node;
+
+	if (bit != 0 && answer->kind == RLK_VALUE && answer->remaining_ms > 0) {
+		lock->acquiring.unasked &= ~bit;
+		lock->acquiring.refusers |= bit;
+		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 	}
 }
 
@@ -230,13 +271,6 @@ static void ask_remaining(struct rlk_lock *lock)
 			rlk_attempt_ask(lock->acquiring.query, i, RLK_OP_REMAINING, 0, now_us);
 		}
 	}
-}
-
-/* Does a refusal say how long the other lease lasts? It does for a reader and for several
- * resources; other locks have to ask. */
-static bool is_told(const struct rlk_lock *lock)
-{
-	return lock->config.shared || rlk_is_several(lock->name);
 }
 
 void rlk_retries_back_off(struct rlk_lock *lock, uint64_t now_us)

@@ -21,6 +21,8 @@
 #define COMMANDS_PER_GRANT 12
 #define COMMANDS_PER_PERMIT 24
 #define COMMANDS_PER_POLL 3
+/* Of a try that is repeated after each split vote. */
+#define SPLIT_COMMANDS 8
 
 enum plan { WORK, TIME_OUT, CANCEL, TRY };
 
@@ -44,11 +46,13 @@ static struct {
 
 /* ---- The judge ------------------------------------------------------------------------------- */
 
-/* Law of silence: in a rolling restart, the client may not know that the previous node is back. */
+/* Law of silence: in a rolling restart, the client may not know that the previous node is back.
+ * A semaphore reports that only after it has tried the other slots. */
 static bool is_reconnecting(int status)
 {
 	return status == REDLOCK_ENOQUORUM && calm.restarts > 0 &&
-	       sim->now_us < calm.outage_us + RECONNECT_US;
+	       sim->now_us <
+		       calm.outage_us + RECONNECT_US + calm.permits * calm.trip_us * SPLIT_COMMANDS;
 }
 
 /* What the crowd's clients have sent to the node that they have asked most. */
@@ -75,6 +79,8 @@ static void check_commands(void)
 		COMMANDS_PER_GRANT * crowd.grants + 2 * TRIES +
 		(COMMANDS_PER_PERMIT + COMMANDS_PER_POLL * polls) * crowd.slots * crowd.clients;
 
+	/* Law of polling: the first and the last try are repeated if the holder lacks a node. */
+	limit += calm.outage != CALM_NONE ? 2 * SPLIT_COMMANDS * crowd.slots * crowd.clients : 0;
 	/* At a lock, each task that gives up starts the next one, until admission.c steps in. */
 	limit += calm.permits == 0 && crowd.plan != WORK ? 3 * TASKS : 0;
 	sim_fail_if(count_commands() > limit, "a crowd sends %" PRIu64 " commands for %u grants",

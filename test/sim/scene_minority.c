@@ -154,6 +154,23 @@ TEST(a_round_that_waits_for_a_slow_vote_notices_that_the_leftover_key_is_gone)
 	ck_assert(scene_is_full(lock));
 }
 
+TEST(a_round_stops_waiting_for_a_slow_vote_when_the_other_owner_shows_life)
+{
+	for (unsigned releases = 0; releases < 2; releases++) {
+		struct sim_lock *lock;
+
+		scene(5);
+		impair("ooohh");
+		scene_taken(0, 2, 10000);
+		lock = scene_lock(alice);
+		ck_assert_int_eq(sim_acquire(lock, 0), 0);
+		sim_run(150 * MS);
+		scene_taken(2 - releases, 3 - releases, releases ? 0 : 10000);
+		ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
+		ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), 200 * MS);
+	}
+}
+
 TEST(the_next_local_waiter_does_not_wait_for_the_status_of_a_release)
 {
 	struct sim_lock *first, *second;
