@@ -20,13 +20,16 @@
 
 #define HANDS_MAX 16
 
+/* The first attempt is finished in any case, with its repeats. */
+static uint64_t slack_us(const struct sim_lock *lock)
+{
+	return rlk_us(5 * (uint64_t)lock->core->config.ttl_ms + 20);
+}
+
 void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
 {
-	/* The first attempt is finished, and made again for its fencing token, in any case. */
-	uint64_t slack_us = rlk_us(5 * (uint64_t)lock->core->config.ttl_ms + 20);
-
 	lock->rules.told_by_us =
-		rlk_later(rlk_later(sim_client_now(lock->client), rlk_us(wait_ms)), slack_us);
+		rlk_later(rlk_later(sim_client_now(lock->client), rlk_us(wait_ms)), slack_us(lock));
 }
 
 void sim_rules_turn(const struct sim_client *client)
@@ -37,7 +40,7 @@ void sim_rules_turn(const struct sim_client *client)
 	for (lock = client->locks; lock != NULL; lock = lock->next_live) {
 		/* Law of pauses. */
 		sim_fail_if(lock->pending[RLK_ACQUIRED] > 0 && now_us > lock->rules.told_by_us &&
-				    now_us > client->resumed_us + 20000,
+				    now_us > client->resumed_us + slack_us(lock),
 			    "client %u waits for %s for longer than it wanted to", client->index,
 			    lock->resource);
 		sim_fail_if(sim_held(lock) && lock->core->attempt->taken,
