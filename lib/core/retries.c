@@ -78,7 +78,7 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 	}
 	if ((status != REDLOCK_EHELD && status != REDLOCK_ENOQUORUM) ||
 	    acquiring->repeats == RLK_REPEATS_MAX ||
-	    (acquiring->retries && now_us >= acquiring->deadline_us) ||
+
 	    !rlk_lists_agree(&needed, hopeful)) {
 		acquiring->repeats = 0;
 		return false;
