@@ -44065,81 +44065,70 @@ l1:
 		if v11 == i32(6) {
 			goto l19
 		}
-		{
-			t35 := int32(mem[uint32(v0+i32(163))])
-			if t35 == 0 {
-				goto l20
-			}
-			t36 := int64(load64(mem, uint64(uint32(v0))+104))
-			if uint64(t36) <= uint64(v3) {
-				goto l19
-			}
-		}
-	l20:
-		t37 := int32(load32(mem, uint32(v4)))
-		v9 = t37 & v7
+		t35 := int32(load32(mem, uint32(v4)))
+		v9 = t35 & v7
 		v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-		t38 := int32(mem[uint64(uint32(v4))+8])
-		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t38) {
+		t36 := int32(mem[uint64(uint32(v4))+8])
+		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t36) {
 			goto l19
 		}
-		t39 := int32(load32(mem, uint64(uint32(v4))+4))
-		v9 = t39
+		t37 := int32(load32(mem, uint64(uint32(v4))+4))
+		v9 = t37
 		if v9 == 0 {
-			goto l21
+			goto l20
 		}
 		v9 = v9 & v7
 		v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-		t40 := int32(mem[uint32(v4+i32(9))])
-		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) >= uint32(t40) {
-			goto l21
+		t38 := int32(mem[uint32(v4+i32(9))])
+		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) >= uint32(t38) {
+			goto l20
 		}
 	}
 l19:
 	v9 = i32(0)
 	mem[uint32(v0+i32(165))] = byte(i32(0))
-	goto l22
-l21:
+	goto l21
+l20:
 	{
 		if v6 == 0 {
-			goto l23
+			goto l22
 		}
 		v11 = i32(0)
 		v9 = i32(0)
-	l25:
+	l24:
 		{
 			{
 				if i32_shr_u(v7, v9)&i32(1) == 0 {
-					goto l24
+					goto l23
 				}
-				t41 := int32(load32(mem, uint64(uint32(v5))+60))
-				v8 = t41 + v11
-				t42 := int32(mem[uint32(v8+i32(13))])
-				if t42 == 0 {
-					goto l24
+				t39 := int32(load32(mem, uint64(uint32(v5))+60))
+				v8 = t39 + v11
+				t40 := int32(mem[uint32(v8+i32(13))])
+				if t40 == 0 {
+					goto l23
 				}
 				m._rlk_node_replace_connection(v8, v3)
 				mem = m.memory
-				t43 := int32(load32(mem, uint64(uint32(v0))+216))
-				v5 = t43
+				t41 := int32(load32(mem, uint64(uint32(v0))+216))
+				v5 = t41
 			}
-		l24:
+		l23:
 			v11 = v11 + i32(1664)
 			v9 = v9 + i32(1)
-			t44 := int32(load32(mem, uint64(uint32(v5))+64))
-			if uint32(v9) < uint32(t44) {
-				goto l25
+			t42 := int32(load32(mem, uint64(uint32(v5))+64))
+			if uint32(v9) < uint32(t42) {
+				goto l24
 			}
 		}
-		t45 := int32(mem[uint64(uint32(v0))+165])
-		v11 = t45
+		t43 := int32(mem[uint64(uint32(v0))+165])
+		v11 = t43
 	}
-l23:
+l22:
 	v9 = i32(1)
 	mem[uint64(uint32(v0))+165] = byte(v11 + i32(1))
-l22:
+l21:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
 }
@@ -48249,19 +48238,21 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 								goto l22
 							}
 							{
-								if v2 != i32(-4) {
+								t65 := int32(int8(mem[uint64(uint32(v1))+169]))
+								v5 = t65
+								if v5 != i32(-4) {
 									goto l40
 								}
-								v5 = i32(-6)
-								t65 := int64(load64(mem, uint64(uint32(v1))+104))
-								if t65 != i64(0) {
+								v2 = i32(-6)
+								t66 := int64(load64(mem, uint64(uint32(v1))+104))
+								if t66 != i64(0) {
 									goto l41
 								}
 							}
 						l40:
-							v5 = v2
+							v2 = v5
 						l41:
-							m._acquire_is_over(v1, v5, v4)
+							m._acquire_is_over(v1, v2, v4)
 							mem = m.memory
 							store64(mem, uint32(v0), uint64(i64(0)))
 							goto l22
@@ -48270,8 +48261,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						goto l22
 					case 7:
 						{
-							t66 := int32(load32(mem, uint64(uint32(v1))+224))
-							v2 = t66
+							t67 := int32(load32(mem, uint64(uint32(v1))+224))
+							v2 = t67
 							if v2 == 0 {
 								goto l43
 							}
@@ -48281,21 +48272,21 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						}
 					l43:
 						mem[uint32(v1+i32(164))] = byte(i32(1))
-						t67 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t67
-						t68 := int32(load32(mem, uint64(uint32(v2))+4))
-						t69 := int32(load32(mem, uint32(v2)))
-						t70 := int32(load32(mem, uint32(t69)))
-						t71 := m.t0[uint(t70)].(func(int32) int64)(t68)
+						t68 := int32(load32(mem, uint64(uint32(v1))+216))
+						v2 = t68
+						t69 := int32(load32(mem, uint64(uint32(v2))+4))
+						t70 := int32(load32(mem, uint32(v2)))
+						t71 := int32(load32(mem, uint32(t70)))
+						t72 := m.t0[uint(t71)].(func(int32) int64)(t69)
 						mem = m.memory
-						v4 = t71
+						v4 = t72
 						mem[uint64(uint32(v1))+228] = byte(i32(3))
 						m._rlk_retries_back_off(v1, v4)
 						mem = m.memory
 						goto l19
 					case 8:
-						t72 := int64(load64(mem, uint64(uint32(v1))+200))
-						v4 = t72
+						t73 := int64(load64(mem, uint64(uint32(v1))+200))
+						v4 = t73
 						m._rlk_retries_drop_query(v1)
 						mem = m.memory
 						m._rlk_admission_leave(v1)
@@ -48303,24 +48294,24 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
 						store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
 						store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
-						t73 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t73
+						t74 := int32(load32(mem, uint64(uint32(v1))+216))
+						v2 = t74
 						v5 = v2 + i32(448)
-						t74 := int64(load64(mem, uint32(v5)))
-						store64(mem, uint32(v5), uint64(t74+i64(1)))
-						t75 := int32(mem[uint64(uint32(v1))+182])
-						v2 = v2 + t75<<3 + i32(480)
-						t76 := int64(load64(mem, uint32(v2)))
-						store64(mem, uint32(v2), uint64(t76+i64(1)))
+						t75 := int64(load64(mem, uint32(v5)))
+						store64(mem, uint32(v5), uint64(t75+i64(1)))
+						t76 := int32(mem[uint64(uint32(v1))+182])
+						v2 = v2 + t76<<3 + i32(480)
+						t77 := int64(load64(mem, uint32(v2)))
+						store64(mem, uint32(v2), uint64(t77+i64(1)))
 						store64(mem, uint64(uint32(v1))+200, uint64(v4))
 						m._rlk_event_add(v1, i32(0), i32(0))
 						mem = m.memory
-						t77 := int64(load64(mem, uint64(uint32(v1))+200))
-						v4 = t77
+						t78 := int64(load64(mem, uint64(uint32(v1))+200))
+						v4 = t78
 						{
 							{
-								t78 := int32(mem[uint32(v1+i32(96))])
-								if t78 != 0 {
+								t79 := int32(mem[uint32(v1+i32(96))])
+								if t79 != 0 {
 									goto l44
 								}
 								m._rlk_local_queue_keep(v1)
@@ -48328,9 +48319,9 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 								goto l45
 							}
 						l44:
-							t79 := int32(load32(mem, uint64(uint32(v1))+220))
-							t80 := int32(load32(mem, uint64(uint32(t79))+48))
-							if t80 != v1 {
+							t80 := int32(load32(mem, uint64(uint32(v1))+220))
+							t81 := int32(load32(mem, uint64(uint32(t80))+48))
+							if t81 != v1 {
 								goto l45
 							}
 							m._start_readers(v1, v4)
@@ -48342,16 +48333,16 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						goto l19
 					case 9:
-						t81 := int32(load32(mem, uint64(uint32(v1))+224))
-						t82 := m._rlk_loss_is_taken(t81)
+						t82 := int32(load32(mem, uint64(uint32(v1))+224))
+						t83 := m._rlk_loss_is_taken(t82)
 						mem = m.memory
-						if t82 == 0 {
+						if t83 == 0 {
 							mem[uint64(uint32(v1))+228] = byte(i32(6))
 							m._rlk_lease_renew(v1)
 							mem = m.memory
 							{
-								t83 := int32(mem[uint64(uint32(v1))+228])
-								switch t83 + i32(-2) {
+								t84 := int32(mem[uint64(uint32(v1))+228])
+								switch t84 + i32(-2) {
 								case 0:
 									m._rlk_acquire_decide(v0, v1)
 									mem = m.memory
@@ -48369,38 +48360,38 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						store64(mem, uint32(v0), uint64(i64(-0x7fffffff4)))
 						goto l22
 					case 10:
-						t84 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t84
-						t85 := int32(load32(mem, uint64(uint32(v2))+4))
-						t86 := int32(load32(mem, uint32(v2)))
-						t87 := int32(load32(mem, uint32(t86)))
-						t88 := m.t0[uint(t87)].(func(int32) int64)(t85)
+						t85 := int32(load32(mem, uint64(uint32(v1))+216))
+						v2 = t85
+						t86 := int32(load32(mem, uint64(uint32(v2))+4))
+						t87 := int32(load32(mem, uint32(v2)))
+						t88 := int32(load32(mem, uint32(t87)))
+						t89 := m.t0[uint(t88)].(func(int32) int64)(t86)
 						mem = m.memory
-						v4 = t88
+						v4 = t89
 						v2 = i32(0)
 						{
-							t89 := int32(mem[uint64(uint32(v1))+228])
-							if t89 != i32(6) {
+							t90 := int32(mem[uint64(uint32(v1))+228])
+							if t90 != i32(6) {
 								goto l50
 							}
-							t90 := int64(load64(mem, uint64(uint32(v1))+208))
-							var p91 int32
-							if t90 == 0 {
-								p91 = 1
+							t91 := int64(load64(mem, uint64(uint32(v1))+208))
+							var p92 int32
+							if t91 == 0 {
+								p92 = 1
 							}
-							v2 = p91
+							v2 = p92
 						}
 					l50:
 						m._rlk_lease_prolong(v0, v1, v4)
 						mem = m.memory
-						t92 := int32(load32(mem, uint32(v0)))
-						if t92 != 0 {
+						t93 := int32(load32(mem, uint32(v0)))
+						if t93 != 0 {
 							goto l22
 						}
-						t93 := int32(load32(mem, uint64(uint32(v1))+216))
-						v0 = t93 + i32(528)
-						t94 := int64(load64(mem, uint32(v0)))
-						store64(mem, uint32(v0), uint64(t94+i64(1)))
+						t94 := int32(load32(mem, uint64(uint32(v1))+216))
+						v0 = t94 + i32(528)
+						t95 := int64(load64(mem, uint32(v0)))
+						store64(mem, uint32(v0), uint64(t95+i64(1)))
 						if v2 == 0 {
 							goto l51
 						}
@@ -48417,35 +48408,35 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						goto l22
 					case 11:
-						t95 := int32(load32(mem, uint64(uint32(v1))+216))
-						v5 = t95
+						t96 := int32(load32(mem, uint64(uint32(v1))+216))
+						v5 = t96
 						v6 = v5 + i32(536)
-						t96 := int64(load64(mem, uint32(v6)))
-						store64(mem, uint32(v6), uint64(t96+i64(1)))
-						t97 := int32(load32(mem, uint64(uint32(v2))+4))
-						t98 := v3
-						v2 = t97
-						t99 := m._redlock_strerror(v2)
+						t97 := int64(load64(mem, uint32(v6)))
+						store64(mem, uint32(v6), uint64(t97+i64(1)))
+						t98 := int32(load32(mem, uint64(uint32(v2))+4))
+						t99 := v3
+						v2 = t98
+						t100 := m._redlock_strerror(v2)
 						mem = m.memory
-						store32(mem, uint64(uint32(t98))+16, uint32(t99))
+						store32(mem, uint64(uint32(t99))+16, uint32(t100))
 						m._rlk_trace(v5, i32(36468), v3+i32(16))
 						mem = m.memory
 						{
-							t100 := int32(mem[uint64(uint32(v1))+228])
-							if t100 != i32(6) {
+							t101 := int32(mem[uint64(uint32(v1))+228])
+							if t101 != i32(6) {
 								goto l53
 							}
-							t101 := int64(load64(mem, uint64(uint32(v1))+208))
-							if t101 != i64(0) {
+							t102 := int64(load64(mem, uint64(uint32(v1))+208))
+							if t102 != i64(0) {
 								goto l53
 							}
-							t102 := int32(load32(mem, uint64(uint32(v1))+224))
-							m._rlk_attempt_leave(t102)
+							t103 := int32(load32(mem, uint64(uint32(v1))+224))
+							m._rlk_attempt_leave(t103)
 							mem = m.memory
 							mem[uint64(uint32(v1))+228] = byte(i32(0))
 							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-							t103 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_timer_stop(t103+i32(96), v1+i32(40))
+							t104 := int32(load32(mem, uint64(uint32(v1))+216))
+							m._rlk_timer_stop(t104+i32(96), v1+i32(40))
 							mem = m.memory
 							goto l54
 						}
@@ -48462,104 +48453,104 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						m._rlk_lease_not_renewed(v1)
 						mem = m.memory
 					l54:
-						t104 := int32(mem[uint64(uint32(v1))+177])
-						if t104 == 0 {
+						t105 := int32(mem[uint64(uint32(v1))+177])
+						if t105 == 0 {
 							goto l19
 						}
 						mem[uint64(uint32(v1))+177] = byte(i32(0))
-						t105 := int32(load32(mem, uint64(uint32(v1))+216))
-						t106 := v1
-						v5 = t105
-						t107 := int32(load32(mem, uint64(uint32(v5))+4))
-						t108 := int32(load32(mem, uint32(v5)))
-						t109 := int32(load32(mem, uint32(t108)))
-						t110 := m.t0[uint(t109)].(func(int32) int64)(t107)
+						t106 := int32(load32(mem, uint64(uint32(v1))+216))
+						t107 := v1
+						v5 = t106
+						t108 := int32(load32(mem, uint64(uint32(v5))+4))
+						t109 := int32(load32(mem, uint32(v5)))
+						t110 := int32(load32(mem, uint32(t109)))
+						t111 := m.t0[uint(t110)].(func(int32) int64)(t108)
 						mem = m.memory
-						store64(mem, uint64(uint32(t106))+200, uint64(t110))
+						store64(mem, uint64(uint32(t107))+200, uint64(t111))
 						m._rlk_event_add(v1, i32(1), v2)
 						mem = m.memory
 						goto l19
 					case 12:
-						t111 := int32(load32(mem, uint64(uint32(v2))+4))
-						m._lose_lease(v1, t111)
+						t112 := int32(load32(mem, uint64(uint32(v2))+4))
+						m._lose_lease(v1, t112)
 						mem = m.memory
 						goto l19
 					case 13:
-						t112 := int32(load32(mem, uint64(uint32(v1))+224))
-						t113 := int32(load32(mem, uint32(v1+i32(252))))
-						m._rlk_loss_round_over(t112, t113)
+						t113 := int32(load32(mem, uint64(uint32(v1))+224))
+						t114 := int32(load32(mem, uint32(v1+i32(252))))
+						m._rlk_loss_round_over(t113, t114)
 						mem = m.memory
 						{
-							t114 := int32(load32(mem, uint64(uint32(v1))+224))
-							t115 := int32(mem[uint64(uint32(t114))+37])
-							if t115&i32(32) != 0 {
+							t115 := int32(load32(mem, uint64(uint32(v1))+224))
+							t116 := int32(mem[uint64(uint32(t115))+37])
+							if t116&i32(32) != 0 {
 								goto l56
 							}
-							t116 := int32(load32(mem, uint64(uint32(v1))+216))
-							t117 := int32(mem[uint64(uint32(t116))+434])
-							if t117 != 0 {
+							t117 := int32(load32(mem, uint64(uint32(v1))+216))
+							t118 := int32(mem[uint64(uint32(t117))+434])
+							if t118 != 0 {
 								goto l56
 							}
-							t118 := int64(load64(mem, uint64(uint32(v1))+208))
-							v12 = t118
-							t119 := int64(load64(mem, uint64(uint32(v1))+192))
-							t120 := v12
-							v4 = t119
+							t119 := int64(load64(mem, uint64(uint32(v1))+208))
+							v12 = t119
+							t120 := int64(load64(mem, uint64(uint32(v1))+192))
+							t121 := v12
+							v4 = t120
 							v11 = v4 + i64(2000)
-							p121 := v11
+							p122 := v11
 							if uint64(v11) < uint64(v4) {
-								p121 = i64(-1)
+								p122 = i64(-1)
 							}
-							if uint64(t120) <= uint64(p121) {
+							if uint64(t121) <= uint64(p122) {
 								goto l56
 							}
 							{
-								t122 := int32(load32(mem, uint64(uint32(v1))+220))
-								t123 := int32(load32(mem, uint64(uint32(t122))+52))
-								v2 = t123
+								t123 := int32(load32(mem, uint64(uint32(v1))+220))
+								t124 := int32(load32(mem, uint64(uint32(t123))+52))
+								v2 = t124
 								if v2 == 0 {
 									goto l57
 								}
-								t124 := int32(mem[uint32(v2+i32(167))])
-								if t124 != 0 {
+								t125 := int32(mem[uint32(v2+i32(167))])
+								if t125 != 0 {
 									goto l56
 								}
 							}
 						l57:
-							t125 := m._rlk_local_queue_succeed(v1, v4)
+							t126 := m._rlk_local_queue_succeed(v1, v4)
 							mem = m.memory
-							v2 = t125
+							v2 = t126
 							if v2 == 0 {
 								goto l56
 							}
 							store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
-							t126 := m._rlk_copies_missing(v1)
+							t127 := m._rlk_copies_missing(v1)
 							mem = m.memory
-							v5 = t126
+							v5 = t127
 							mem[uint64(uint32(v1))+228] = byte(i32(0))
-							t127 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_timer_stop(t127+i32(96), v1+i32(40))
-							mem = m.memory
 							t128 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_trace(t128, i32(28540), i32(0))
+							m._rlk_timer_stop(t128+i32(96), v1+i32(40))
 							mem = m.memory
-							t129 := int32(load32(mem, uint64(uint32(v1))+224))
-							store32(mem, uint64(uint32(v2))+224, uint32(t129))
+							t129 := int32(load32(mem, uint64(uint32(v1))+216))
+							m._rlk_trace(t129, i32(28540), i32(0))
+							mem = m.memory
+							t130 := int32(load32(mem, uint64(uint32(v1))+224))
+							store32(mem, uint64(uint32(v2))+224, uint32(t130))
 							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-							t130 := int32(load32(mem, uint64(uint32(v2))+224))
-							t131 := int32(load32(mem, uint32(v2+i32(84))))
-							m._rlk_attempt_pass(t130, v2, t131)
+							t131 := int32(load32(mem, uint64(uint32(v2))+224))
+							t132 := int32(load32(mem, uint32(v2+i32(84))))
+							m._rlk_attempt_pass(t131, v2, t132)
 							mem = m.memory
 							{
-								t132 := int32(mem[uint32(v2+i32(94))])
-								if t132 == 0 {
-									t134 := m._rlk_lease_is_long_enough(v2, v12-v4)
+								t133 := int32(mem[uint32(v2+i32(94))])
+								if t133 == 0 {
+									t135 := m._rlk_lease_is_long_enough(v2, v12-v4)
 									mem = m.memory
-									if t134 == 0 {
-										t135 := int32(load32(mem, uint64(uint32(v2))+224))
-										v5 = t135
-										t136 := int32(mem[uint64(uint32(v2))+94])
-										if t136 != 0 {
+									if t135 == 0 {
+										t136 := int32(load32(mem, uint64(uint32(v2))+224))
+										v5 = t136
+										t137 := int32(mem[uint64(uint32(v2))+94])
+										if t137 != 0 {
 											goto l59
 										}
 										v4 = i64(0)
@@ -48569,8 +48560,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 									mem = m.memory
 									goto l61
 								}
-								t133 := int32(load32(mem, uint64(uint32(v2))+224))
-								v5 = t133
+								t134 := int32(load32(mem, uint64(uint32(v2))+224))
+								v5 = t134
 								goto l59
 							}
 						}
@@ -48578,27 +48569,27 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
 						{
 							{
-								t137 := int32(mem[uint64(uint32(v1))+177])
-								if t137 == 0 {
+								t138 := int32(mem[uint64(uint32(v1))+177])
+								if t138 == 0 {
 									goto l63
 								}
 								mem[uint64(uint32(v1))+177] = byte(i32(0))
-								t138 := int32(load32(mem, uint64(uint32(v1))+216))
-								t139 := v1
-								v2 = t138
-								t140 := int32(load32(mem, uint64(uint32(v2))+4))
-								t141 := int32(load32(mem, uint32(v2)))
-								t142 := int32(load32(mem, uint32(t141)))
-								t143 := m.t0[uint(t142)].(func(int32) int64)(t140)
+								t139 := int32(load32(mem, uint64(uint32(v1))+216))
+								t140 := v1
+								v2 = t139
+								t141 := int32(load32(mem, uint64(uint32(v2))+4))
+								t142 := int32(load32(mem, uint32(v2)))
+								t143 := int32(load32(mem, uint32(t142)))
+								t144 := m.t0[uint(t143)].(func(int32) int64)(t141)
 								mem = m.memory
-								store64(mem, uint64(uint32(t139))+200, uint64(t143))
+								store64(mem, uint64(uint32(t140))+200, uint64(t144))
 								m._rlk_event_add(v1, i32(1), i32(-9))
 								mem = m.memory
 								goto l64
 							}
 						l63:
-							t144 := int32(mem[uint64(uint32(v1))+179])
-							if t144 == 0 {
+							t145 := int32(mem[uint64(uint32(v1))+179])
+							if t145 == 0 {
 								goto l64
 							}
 							mem[uint64(uint32(v1))+179] = byte(i32(0))
@@ -48608,58 +48599,58 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						}
 					l64:
 						mem[uint64(uint32(v1))+228] = byte(i32(7))
-						t145 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t145 + i32(544)
-						t146 := int64(load64(mem, uint32(v2)))
-						store64(mem, uint32(v2), uint64(t146+i64(1)))
+						t146 := int32(load32(mem, uint64(uint32(v1))+216))
+						v2 = t146 + i32(544)
+						t147 := int64(load64(mem, uint32(v2)))
+						store64(mem, uint32(v2), uint64(t147+i64(1)))
 						m._rlk_lease_release(v1)
 						mem = m.memory
 						{
-							t147 := m._rlk_local_queue_must_yield(v1)
+							t148 := m._rlk_local_queue_must_yield(v1)
 							mem = m.memory
-							if t147 != 0 {
+							if t148 != 0 {
 								goto l65
 							}
 							{
-								t148 := int32(load32(mem, uint64(uint32(v1))+220))
-								t149 := int32(load32(mem, uint64(uint32(t148))+48))
-								v2 = t149
+								t149 := int32(load32(mem, uint64(uint32(v1))+220))
+								t150 := int32(load32(mem, uint64(uint32(t149))+48))
+								v2 = t150
 								if v2 == 0 {
 									goto l66
 								}
 								if v2 == v1 {
 									goto l66
 								}
-								t150 := int32(mem[uint64(uint32(v2))+228])
-								if t150 != i32(3) {
+								t151 := int32(mem[uint64(uint32(v2))+228])
+								if t151 != i32(3) {
 									goto l66
 								}
-								t151 := int32(load32(mem, uint64(uint32(v2))+184))
-								if t151 == 0 {
+								t152 := int32(load32(mem, uint64(uint32(v2))+184))
+								if t152 == 0 {
 									goto l66
 								}
-								t152 := int32(load32(mem, uint64(uint32(v2))+216))
-								v5 = t152
-								t153 := int32(load32(mem, uint64(uint32(v5))+4))
-								t154 := int32(load32(mem, uint32(v5)))
-								t155 := int32(load32(mem, uint32(t154)))
-								t156 := m.t0[uint(t155)].(func(int32) int64)(t153)
+								t153 := int32(load32(mem, uint64(uint32(v2))+216))
+								v5 = t153
+								t154 := int32(load32(mem, uint64(uint32(v5))+4))
+								t155 := int32(load32(mem, uint32(v5)))
+								t156 := int32(load32(mem, uint32(t155)))
+								t157 := m.t0[uint(t156)].(func(int32) int64)(t154)
 								mem = m.memory
-								m._rlk_timer_set(v5+i32(96), v2+i32(40), t156)
+								m._rlk_timer_set(v5+i32(96), v2+i32(40), t157)
 								mem = m.memory
 							}
 						l66:
 							m._rlk_local_queue_leave(v1)
 							mem = m.memory
-							t157 := int32(load32(mem, uint64(uint32(v1))+216))
-							t158 := int32(load32(mem, uint64(uint32(v1))+220))
-							m._start_next(t157, t158)
+							t158 := int32(load32(mem, uint64(uint32(v1))+216))
+							t159 := int32(load32(mem, uint64(uint32(v1))+220))
+							m._start_next(t158, t159)
 							mem = m.memory
 						}
 					l65:
 						{
-							t159 := int32(mem[uint64(uint32(v1))+228])
-							switch t159 + i32(-2) {
+							t160 := int32(mem[uint64(uint32(v1))+228])
+							switch t160 + i32(-2) {
 							case 0:
 								m._rlk_acquire_decide(v0, v1)
 								mem = m.memory
@@ -48675,98 +48666,98 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						}
 					case 14:
 						{
-							t160 := int32(load32(mem, uint64(uint32(v1))+220))
-							t161 := int32(load32(mem, uint64(uint32(t160))+48))
-							v2 = t161
+							t161 := int32(load32(mem, uint64(uint32(v1))+220))
+							t162 := int32(load32(mem, uint64(uint32(t161))+48))
+							v2 = t162
 							if v2 == 0 {
 								goto l70
 							}
 							if v2 == v1 {
 								goto l70
 							}
-							t162 := int32(mem[uint64(uint32(v2))+228])
-							if t162 != i32(3) {
+							t163 := int32(mem[uint64(uint32(v2))+228])
+							if t163 != i32(3) {
 								goto l70
 							}
-							t163 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t163 == 0 {
+							t164 := int32(load32(mem, uint64(uint32(v2))+184))
+							if t164 == 0 {
 								goto l70
 							}
-							t164 := int32(load32(mem, uint64(uint32(v2))+216))
-							v5 = t164
-							t165 := int32(load32(mem, uint64(uint32(v5))+4))
-							t166 := int32(load32(mem, uint32(v5)))
-							t167 := int32(load32(mem, uint32(t166)))
-							t168 := m.t0[uint(t167)].(func(int32) int64)(t165)
+							t165 := int32(load32(mem, uint64(uint32(v2))+216))
+							v5 = t165
+							t166 := int32(load32(mem, uint64(uint32(v5))+4))
+							t167 := int32(load32(mem, uint32(v5)))
+							t168 := int32(load32(mem, uint32(t167)))
+							t169 := m.t0[uint(t168)].(func(int32) int64)(t166)
 							mem = m.memory
-							m._rlk_timer_set(v5+i32(96), v2+i32(40), t168)
+							m._rlk_timer_set(v5+i32(96), v2+i32(40), t169)
 							mem = m.memory
 						}
 					l70:
 						m._rlk_local_queue_leave(v1)
 						mem = m.memory
-						t169 := int32(load32(mem, uint64(uint32(v1))+216))
-						t170 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t169, t170)
+						t170 := int32(load32(mem, uint64(uint32(v1))+216))
+						t171 := int32(load32(mem, uint64(uint32(v1))+220))
+						m._start_next(t170, t171)
 						mem = m.memory
 						goto l19
 					case 15:
-						t171 := int32(load32(mem, uint64(uint32(v2))+4))
-						v5 = t171
-						t172 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_attempt_leave(t172)
+						t172 := int32(load32(mem, uint64(uint32(v2))+4))
+						v5 = t172
+						t173 := int32(load32(mem, uint64(uint32(v1))+224))
+						m._rlk_attempt_leave(t173)
 						mem = m.memory
 						mem[uint64(uint32(v1))+228] = byte(i32(0))
 						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						t173 := int32(load32(mem, uint64(uint32(v1))+216))
-						m._rlk_timer_stop(t173+i32(96), v1+i32(40))
-						mem = m.memory
 						t174 := int32(load32(mem, uint64(uint32(v1))+216))
-						t175 := v1
-						v2 = t174
-						t176 := int32(load32(mem, uint64(uint32(v2))+4))
-						t177 := int32(load32(mem, uint32(v2)))
-						t178 := int32(load32(mem, uint32(t177)))
-						t179 := m.t0[uint(t178)].(func(int32) int64)(t176)
+						m._rlk_timer_stop(t174+i32(96), v1+i32(40))
 						mem = m.memory
-						store64(mem, uint64(uint32(t175))+200, uint64(t179))
+						t175 := int32(load32(mem, uint64(uint32(v1))+216))
+						t176 := v1
+						v2 = t175
+						t177 := int32(load32(mem, uint64(uint32(v2))+4))
+						t178 := int32(load32(mem, uint32(v2)))
+						t179 := int32(load32(mem, uint32(t178)))
+						t180 := m.t0[uint(t179)].(func(int32) int64)(t177)
+						mem = m.memory
+						store64(mem, uint64(uint32(t176))+200, uint64(t180))
 						{
-							t180 := int32(load32(mem, uint64(uint32(v1))+220))
-							t181 := int32(load32(mem, uint64(uint32(t180))+48))
-							v2 = t181
+							t181 := int32(load32(mem, uint64(uint32(v1))+220))
+							t182 := int32(load32(mem, uint64(uint32(t181))+48))
+							v2 = t182
 							if v2 == 0 {
 								goto l71
 							}
 							if v2 == v1 {
 								goto l71
 							}
-							t182 := int32(mem[uint64(uint32(v2))+228])
-							if t182 != i32(3) {
+							t183 := int32(mem[uint64(uint32(v2))+228])
+							if t183 != i32(3) {
 								goto l71
 							}
-							t183 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t183 == 0 {
+							t184 := int32(load32(mem, uint64(uint32(v2))+184))
+							if t184 == 0 {
 								goto l71
 							}
-							t184 := int32(load32(mem, uint64(uint32(v2))+216))
-							v6 = t184
-							t185 := int32(load32(mem, uint64(uint32(v6))+4))
-							t186 := int32(load32(mem, uint32(v6)))
-							t187 := int32(load32(mem, uint32(t186)))
-							t188 := m.t0[uint(t187)].(func(int32) int64)(t185)
+							t185 := int32(load32(mem, uint64(uint32(v2))+216))
+							v6 = t185
+							t186 := int32(load32(mem, uint64(uint32(v6))+4))
+							t187 := int32(load32(mem, uint32(v6)))
+							t188 := int32(load32(mem, uint32(t187)))
+							t189 := m.t0[uint(t188)].(func(int32) int64)(t186)
 							mem = m.memory
-							m._rlk_timer_set(v6+i32(96), v2+i32(40), t188)
+							m._rlk_timer_set(v6+i32(96), v2+i32(40), t189)
 							mem = m.memory
 						}
 					l71:
 						m._rlk_local_queue_leave(v1)
 						mem = m.memory
-						t189 := int32(load32(mem, uint64(uint32(v1))+216))
-						t190 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t189, t190)
+						t190 := int32(load32(mem, uint64(uint32(v1))+216))
+						t191 := int32(load32(mem, uint64(uint32(v1))+220))
+						m._start_next(t190, t191)
 						mem = m.memory
-						t191 := int32(mem[uint64(uint32(v1))+178])
-						if t191 == 0 {
+						t192 := int32(mem[uint64(uint32(v1))+178])
+						if t192 == 0 {
 							goto l19
 						}
 						m._rlk_event_add(v1, i32(4), v5)
@@ -48774,54 +48765,54 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						goto l19
 					case 16:
 						store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
-						t192 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_attempt_leave(t192)
+						t193 := int32(load32(mem, uint64(uint32(v1))+224))
+						m._rlk_attempt_leave(t193)
 						mem = m.memory
 						mem[uint64(uint32(v1))+228] = byte(i32(0))
 						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						t193 := int32(load32(mem, uint64(uint32(v1))+216))
-						m._rlk_timer_stop(t193+i32(96), v1+i32(40))
+						t194 := int32(load32(mem, uint64(uint32(v1))+216))
+						m._rlk_timer_stop(t194+i32(96), v1+i32(40))
 						mem = m.memory
 						{
-							t194 := int32(load32(mem, uint64(uint32(v1))+220))
-							t195 := int32(load32(mem, uint64(uint32(t194))+48))
-							v2 = t195
+							t195 := int32(load32(mem, uint64(uint32(v1))+220))
+							t196 := int32(load32(mem, uint64(uint32(t195))+48))
+							v2 = t196
 							if v2 == 0 {
 								goto l72
 							}
 							if v2 == v1 {
 								goto l72
 							}
-							t196 := int32(mem[uint64(uint32(v2))+228])
-							if t196 != i32(3) {
+							t197 := int32(mem[uint64(uint32(v2))+228])
+							if t197 != i32(3) {
 								goto l72
 							}
-							t197 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t197 == 0 {
+							t198 := int32(load32(mem, uint64(uint32(v2))+184))
+							if t198 == 0 {
 								goto l72
 							}
-							t198 := int32(load32(mem, uint64(uint32(v2))+216))
-							v5 = t198
-							t199 := int32(load32(mem, uint64(uint32(v5))+4))
-							t200 := int32(load32(mem, uint32(v5)))
-							t201 := int32(load32(mem, uint32(t200)))
-							t202 := m.t0[uint(t201)].(func(int32) int64)(t199)
+							t199 := int32(load32(mem, uint64(uint32(v2))+216))
+							v5 = t199
+							t200 := int32(load32(mem, uint64(uint32(v5))+4))
+							t201 := int32(load32(mem, uint32(v5)))
+							t202 := int32(load32(mem, uint32(t201)))
+							t203 := m.t0[uint(t202)].(func(int32) int64)(t200)
 							mem = m.memory
-							m._rlk_timer_set(v5+i32(96), v2+i32(40), t202)
+							m._rlk_timer_set(v5+i32(96), v2+i32(40), t203)
 							mem = m.memory
 						}
 					l72:
 						m._rlk_local_queue_leave(v1)
 						mem = m.memory
-						t203 := int32(load32(mem, uint64(uint32(v1))+216))
-						t204 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t203, t204)
+						t204 := int32(load32(mem, uint64(uint32(v1))+216))
+						t205 := int32(load32(mem, uint64(uint32(v1))+220))
+						m._start_next(t204, t205)
 						mem = m.memory
 						{
-							t205 := int32(mem[uint64(uint32(v1))+177])
-							if t205 == 0 {
-								t212 := int32(mem[uint64(uint32(v1))+179])
-								if t212 == 0 {
+							t206 := int32(mem[uint64(uint32(v1))+177])
+							if t206 == 0 {
+								t213 := int32(mem[uint64(uint32(v1))+179])
+								if t213 == 0 {
 									goto l19
 								}
 								mem[uint64(uint32(v1))+179] = byte(i32(0))
@@ -48831,36 +48822,36 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 								goto l19
 							}
 							mem[uint64(uint32(v1))+177] = byte(i32(0))
-							t206 := int32(load32(mem, uint64(uint32(v1))+216))
-							t207 := v1
-							v2 = t206
-							t208 := int32(load32(mem, uint64(uint32(v2))+4))
-							t209 := int32(load32(mem, uint32(v2)))
-							t210 := int32(load32(mem, uint32(t209)))
-							t211 := m.t0[uint(t210)].(func(int32) int64)(t208)
+							t207 := int32(load32(mem, uint64(uint32(v1))+216))
+							t208 := v1
+							v2 = t207
+							t209 := int32(load32(mem, uint64(uint32(v2))+4))
+							t210 := int32(load32(mem, uint32(v2)))
+							t211 := int32(load32(mem, uint32(t210)))
+							t212 := m.t0[uint(t211)].(func(int32) int64)(t209)
 							mem = m.memory
-							store64(mem, uint64(uint32(t207))+200, uint64(t211))
+							store64(mem, uint64(uint32(t208))+200, uint64(t212))
 							m._rlk_event_add(v1, i32(1), i32(-9))
 							mem = m.memory
 							goto l19
 						}
 					case 17:
-						t213 := int32(mem[uint64(uint32(v1))+228])
-						v2 = t213
+						t214 := int32(mem[uint64(uint32(v1))+228])
+						v2 = t214
 						if uint32((v2+i32(-1))&i32(255)) > uint32(i32(3)) {
 							{
 								{
 									if v2&i32(255) != i32(6) {
 										goto l75
 									}
-									t220 := int64(load64(mem, uint64(uint32(v1))+208))
-									if t220 == 0 {
+									t221 := int64(load64(mem, uint64(uint32(v1))+208))
+									if t221 == 0 {
 										goto l76
 									}
 								}
 							l75:
-								t221 := int32(mem[uint64(uint32(v1))+179])
-								if t221 == 0 {
+								t222 := int32(mem[uint64(uint32(v1))+179])
+								if t222 == 0 {
 									m._extend_is_over(v1, i32(-9))
 									mem = m.memory
 									goto l19
@@ -48871,36 +48862,36 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							mem = m.memory
 							goto l19
 						}
-						t214 := int32(load32(mem, uint64(uint32(v1))+216))
-						t215 := v1
-						v2 = t214
-						t216 := int32(load32(mem, uint64(uint32(v2))+4))
-						t217 := int32(load32(mem, uint32(v2)))
-						t218 := int32(load32(mem, uint32(t217)))
-						t219 := m.t0[uint(t218)].(func(int32) int64)(t216)
+						t215 := int32(load32(mem, uint64(uint32(v1))+216))
+						t216 := v1
+						v2 = t215
+						t217 := int32(load32(mem, uint64(uint32(v2))+4))
+						t218 := int32(load32(mem, uint32(v2)))
+						t219 := int32(load32(mem, uint32(t218)))
+						t220 := m.t0[uint(t219)].(func(int32) int64)(t217)
 						mem = m.memory
-						m._acquire_is_over(t215, i32(-9), t219)
+						m._acquire_is_over(t216, i32(-9), t220)
 						mem = m.memory
 						goto l19
 					case 18:
-						t222 := int32(load32(mem, uint64(uint32(v2))+4))
-						v2 = t222
+						t223 := int32(load32(mem, uint64(uint32(v2))+4))
+						v2 = t223
 						{
-							t223 := int32(mem[uint64(uint32(v1))+228])
-							switch t223 {
+							t224 := int32(mem[uint64(uint32(v1))+228])
+							switch t224 {
 							default:
 								goto l19
 							case 1, 2, 3, 4:
-								t224 := int32(load32(mem, uint64(uint32(v1))+216))
-								t225 := v1
-								t226 := v2
-								v5 = t224
-								t227 := int32(load32(mem, uint64(uint32(v5))+4))
-								t228 := int32(load32(mem, uint32(v5)))
-								t229 := int32(load32(mem, uint32(t228)))
-								t230 := m.t0[uint(t229)].(func(int32) int64)(t227)
+								t225 := int32(load32(mem, uint64(uint32(v1))+216))
+								t226 := v1
+								t227 := v2
+								v5 = t225
+								t228 := int32(load32(mem, uint64(uint32(v5))+4))
+								t229 := int32(load32(mem, uint32(v5)))
+								t230 := int32(load32(mem, uint32(t229)))
+								t231 := m.t0[uint(t230)].(func(int32) int64)(t228)
 								mem = m.memory
-								m._acquire_is_over(t225, t226, t230)
+								m._acquire_is_over(t226, t227, t231)
 								mem = m.memory
 								goto l19
 							case 5, 6:
@@ -48913,8 +48904,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 								goto l19
 							case 0:
 								{
-									t231 := int32(load32(mem, uint64(uint32(v1))+224))
-									v2 = t231
+									t232 := int32(load32(mem, uint64(uint32(v1))+224))
+									v2 = t232
 									if v2 == 0 {
 										goto l82
 									}
@@ -48924,8 +48915,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 								}
 							l82:
 								mem[uint64(uint32(v1))+228] = byte(i32(0))
-								t232 := int32(load32(mem, uint64(uint32(v1))+216))
-								m._rlk_timer_stop(t232+i32(96), v1+i32(40))
+								t233 := int32(load32(mem, uint64(uint32(v1))+216))
+								m._rlk_timer_stop(t233+i32(96), v1+i32(40))
 								mem = m.memory
 							}
 						}
@@ -48936,10 +48927,10 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 				goto l22
 			l59:
 				{
-					t233 := int32(load32(mem, uint64(uint32(v2))+216))
-					t234 := m._rlk_fence_propose(t233)
+					t234 := int32(load32(mem, uint64(uint32(v2))+216))
+					t235 := m._rlk_fence_propose(t234)
 					mem = m.memory
-					v4 = t234
+					v4 = t235
 					if !(v4 == 0) {
 						goto l83
 					}
@@ -48947,87 +48938,87 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 					goto l62
 				}
 			l83:
-				t235 := int64(load64(mem, uint64(uint32(v5))+80))
-				t236 := v4
-				v11 = t235
-				p237 := v11 + i64(1)
+				t236 := int64(load64(mem, uint64(uint32(v5))+80))
+				t237 := v4
+				v11 = t236
+				p238 := v11 + i64(1)
 				if uint64(v4) > uint64(v11) {
-					p237 = t236
+					p238 = t237
 				}
-				v4 = p237
+				v4 = p238
 			}
 		l62:
 			store64(mem, uint64(uint32(v5))+80, uint64(v4))
 			store64(mem, uint32(v2+i32(128)), uint64(v12))
-			t238 := int32(mem[uint64(uint32(v2))+94])
-			v5 = t238
+			t239 := int32(mem[uint64(uint32(v2))+94])
+			v5 = t239
 			m._rlk_admission_leave(v2)
 			mem = m.memory
 			mem[uint64(uint32(v2))+228] = byte(i32(2))
-			t240 := v3 + i32(40)
-			t241 := v2
-			p239 := i32(1)
+			t241 := v3 + i32(40)
+			t242 := v2
+			p240 := i32(1)
 			if v5 != 0 {
-				p239 = i32(3)
+				p240 = i32(3)
 			}
-			m._rlk_acquire_ask(t240, t241, p239)
+			m._rlk_acquire_ask(t241, t242, p240)
 			mem = m.memory
-			t242 := int32(load32(mem, uint64(uint32(v3))+40))
-			v5 = t242
+			t243 := int32(load32(mem, uint64(uint32(v3))+40))
+			v5 = t243
 			if v5 == 0 {
 				goto l61
 			}
-			t243 := int32(load32(mem, uint64(uint32(v3))+44))
-			store32(mem, uint64(uint32(v3))+52, uint32(t243))
+			t244 := int32(load32(mem, uint64(uint32(v3))+44))
+			store32(mem, uint64(uint32(v3))+52, uint32(t244))
 			store32(mem, uint64(uint32(v3))+48, uint32(v5))
 		l84:
 			{
-				t244 := int64(load64(mem, uint64(uint32(v3))+48))
-				store64(mem, uint64(uint32(v3))+32, uint64(t244))
+				t245 := int64(load64(mem, uint64(uint32(v3))+48))
+				store64(mem, uint64(uint32(v3))+32, uint64(t245))
 				m._carry_out(v3+i32(56), v2, v3+i32(32))
 				mem = m.memory
-				t245 := int64(load64(mem, uint64(uint32(v3))+56))
-				t246 := v3
-				v4 = t245
-				store64(mem, uint64(uint32(t246))+48, uint64(v4))
+				t246 := int64(load64(mem, uint64(uint32(v3))+56))
+				t247 := v3
+				v4 = t246
+				store64(mem, uint64(uint32(t247))+48, uint64(v4))
 				if int32(v4) != 0 {
 					goto l84
 				}
 			}
 		}
 	l61:
-		t247 := int32(load32(mem, uint64(uint32(v1))+216))
-		v2 = t247 + i32(520)
-		t248 := int64(load64(mem, uint32(v2)))
-		store64(mem, uint32(v2), uint64(t248+i64(1)))
+		t248 := int32(load32(mem, uint64(uint32(v1))+216))
+		v2 = t248 + i32(520)
+		t249 := int64(load64(mem, uint32(v2)))
+		store64(mem, uint32(v2), uint64(t249+i64(1)))
 		m._rlk_votes_clear(v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+184, uint32(i32(0)))
-		t249 := int64(load64(mem, uint64(uint32(v1))+192))
-		store64(mem, uint64(uint32(v1))+200, uint64(t249))
+		t250 := int64(load64(mem, uint64(uint32(v1))+192))
+		store64(mem, uint64(uint32(v1))+200, uint64(t250))
 		{
 			{
-				t250 := int32(mem[uint64(uint32(v1))+177])
-				if t250 == 0 {
+				t251 := int32(mem[uint64(uint32(v1))+177])
+				if t251 == 0 {
 					goto l85
 				}
 				mem[uint64(uint32(v1))+177] = byte(i32(0))
-				t251 := int32(load32(mem, uint64(uint32(v1))+216))
-				t252 := v1
-				v2 = t251
-				t253 := int32(load32(mem, uint64(uint32(v2))+4))
-				t254 := int32(load32(mem, uint32(v2)))
-				t255 := int32(load32(mem, uint32(t254)))
-				t256 := m.t0[uint(t255)].(func(int32) int64)(t253)
+				t252 := int32(load32(mem, uint64(uint32(v1))+216))
+				t253 := v1
+				v2 = t252
+				t254 := int32(load32(mem, uint64(uint32(v2))+4))
+				t255 := int32(load32(mem, uint32(v2)))
+				t256 := int32(load32(mem, uint32(t255)))
+				t257 := m.t0[uint(t256)].(func(int32) int64)(t254)
 				mem = m.memory
-				store64(mem, uint64(uint32(t252))+200, uint64(t256))
+				store64(mem, uint64(uint32(t253))+200, uint64(t257))
 				m._rlk_event_add(v1, i32(1), i32(-9))
 				mem = m.memory
 				goto l86
 			}
 		l85:
-			t257 := int32(mem[uint64(uint32(v1))+179])
-			if t257 == 0 {
+			t258 := int32(mem[uint64(uint32(v1))+179])
+			if t258 == 0 {
 				goto l86
 			}
 			mem[uint64(uint32(v1))+179] = byte(i32(0))
@@ -49037,8 +49028,8 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 		}
 	l86:
 		{
-			t258 := int32(mem[uint64(uint32(v1))+178])
-			if t258 == 0 {
+			t259 := int32(mem[uint64(uint32(v1))+178])
+			if t259 == 0 {
 				goto l87
 			}
 			m._rlk_event_add(v1, i32(4), i32(0))
