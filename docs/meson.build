@@ -5,7 +5,7 @@ foreach name : ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE', 'SECU
   'bench/README.md', 'docker-compose.yml', 'go/examples/once/main.go', 'lib/README.md',
   'nodejs/index.d.ts', 'python/tests/frameworks/tasks.py', 'test/README.md',
   'test/cluster/test_quorum.c', 'test/conformance/README.md', 'test/docs/conversations.md',
-  'test/known_bugs.txt', 'test/rules.txt']
+  'test/known_bugs.txt', 'test/rules.txt', 'examples/python/transfer.py']
   install_data('..' / name, rename: name, install_dir: home)
 endforeach
 
