@@ -14,7 +14,7 @@ import (
 )
 
 func TestEachStatusHasAText(t *testing.T) {
-	header, err := os.ReadFile("../include/redlock/redlock.h")
+	header, err := os.ReadFile("../include/redlock/errors.h")
 	if err != nil {
 		t.Skip(err) // The package is used on its own.
 	}

@@ -97,11 +97,16 @@ else
 endif
 meson.override_dependency('redlock', redlock_dep)
 
-install_headers('../include/redlock/blocking.h', '../include/redlock/client.hpp',
-  '../include/redlock/completions.h', '../include/redlock/guards.hpp',
-  '../include/redlock/listener.hpp', '../include/redlock/lock.hpp',
-  '../include/redlock/options.hpp', '../include/redlock/redlock.h',
-  '../include/redlock/redlock.hpp', '../include/redlock/semaphore.h', subdir: 'redlock')
+c_headers = []
+foreach name : ['redlock', 'common', 'errors', 'report', 'options', 'settings', 'inspect', 'stats',
+  'blocking', 'completions', 'semaphore']
+  c_headers += files('../include/redlock' / name + '.h')
+endforeach
+headers = c_headers
+foreach name : ['redlock', 'client', 'guards', 'listener', 'lock', 'options']
+  headers += files('../include/redlock' / name + '.hpp')
+endforeach
+install_headers(headers, subdir: 'redlock')
 import('pkgconfig').generate(redlock_lib,
   name: 'redlock',
   description: 'Distributed lock over independent Redis or Valkey masters')

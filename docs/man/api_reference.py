@@ -23,8 +23,10 @@ This page describes every public function of libredlock, grouped by task. Each g
 table of its functions, followed by their full descriptions and the types that they use. If you are
 new to the library, read [the guide to the asynchronous API](async-api.md) first.
 
+`<redlock/redlock.h>` includes all C headers except `blocking.h`, `completions.h` and `semaphore.h`.
+
 The same text is installed as manual pages, starting with `man libredlock`. The C++ wrapper is
-documented in [redlock.hpp](../include/redlock/redlock.hpp) and in `man redlock.hpp`.
+documented in `<redlock/redlock.hpp>` and in `man redlock.hpp`.
 """
 WORD = re.compile(
     r"""(?P<star>\*?)@(?P<parameter>\w+(?:->\w+)?)
@@ -63,6 +65,7 @@ class Writer:
         self.links = {
             f"{name}(3)": anchor(task) for task, names in TASKS.items() for name in names
         }
+        self.links["libredlock(3)"] = "conventions"
         for entry in (entry for page in pages.values() for entry in page.entries):
             self.links |= {f"{name}()": anchor(title(entry)) for name in entry.functions}
 
@@ -80,7 +83,7 @@ class Writer:
         """Of an entry in a comment: a topic, a phrase, or code."""
         if re.fullmatch(r"[A-Z][a-z]+", term):
             return f"**{term}**"
-        return self.marked(term) if " " in term else f"`{term}`"
+        return self.marked(term) if " " in term or term in self.links else f"`{term}`"
 
     def item(self, term: str, text: str) -> str:
         return wrapped(f"- {term}: {self.marked(text)}".removesuffix(": "), "  ")
@@ -115,8 +118,8 @@ class Writer:
         entries = [entry for page in pages for entry in page.entries]
         functions = [entry for page in pages for entry in page.function_entries()]
         constants = [entry for entry in entries if not title(entry)]
-        header = pages[0].header
-        parts = [f"## {task}", f"Declared in [`<redlock/{header}>`](../include/redlock/{header})."]
+        headers = dict.fromkeys(f"`<redlock/{page.header}>`" for page in pages)
+        parts = [f"## {task}", f"Declared in {', '.join(headers)}."]
         parts += ["\n".join(["| Function | Summary |", "|---|---|", *map(self.summary, functions)])]
         parts += [self.text(f"{page.opening}\n\n{page.text}") for page in pages]
         parts += map(self.entry, functions)
@@ -132,7 +135,7 @@ def reference(headers: pathlib.Path) -> str:
     if unplaced:
         sys.exit(f"add these pages to TASKS in from_headers.py: {', '.join(sorted(unplaced))}")
     writer = Writer(pages)
-    # The comment that opens redlock.h is about the whole API, not about its first page.
+    # The comment that opens redlock.h is about the whole API, so it comes first.
     conventions, pages["libredlock"].opening = pages["libredlock"].opening, ""
     parts = [INTRODUCTION + "\n- [Conventions](#conventions)"]
     parts[0] += "".join(f"\n- [{task}](#{anchor(task)})" for task in TASKS)

@@ -37,12 +37,18 @@ TASKS = {
     "Create a lock": ["redlock_lock_new"],
     "Acquire, renew and release": ["redlock_acquire", "redlock_extend", "redlock_release"],
     "Check a lease": ["redlock_lock_held"],
-    "Handle errors and reports": ["libredlock", "redlock_report"],
+    "Handle errors and reports": ["redlock_errors", "redlock_report"],
+    "Set options": ["redlock_lock_options", "redlock_options"],
+    "Read nodes and settings": ["redlock_settings"],
+    "Lock several resources, or pass a lease on": ["redlock_lock_new_all", "redlock_leave"],
+    "Manage a running client": ["redlock_client_drain"],
     "Inspect nodes and holders": ["redlock_inspect", "redlock_find_clients"],
     "Collect statistics": ["redlock_client_stats"],
-    "Use a semaphore": ["redlock_semaphore"],
+    "Embed the library in a program": ["libredlock"],
     "Lock without an event loop": ["redlock_blocking"],
     "Lock from another event loop": ["redlock_completions"],
+    "Duplicate functions": ["redlock_semaphore", "redlock_mutex_new_permit", "redlock_next_step"],
+    "Hooks for garbage collectors": ["redlock_mutex_detach"],
 }
 PAGE = re.compile(r"^(?:/\*|//) -{4} ([\w.]+)\(3\): (.+?) -+(?: \*/)?$", re.MULTILINE)
 PIECE = re.compile(
@@ -106,7 +112,7 @@ class Page:
     name: str
     title: str
     header: str
-    opening: str = ""  # The first comment of the header, on its first page.
+    opening: str = ""  # The first comment of the header, on its first page or on libredlock(3).
     text: str = ""
     entries: list[Entry] = field(default_factory=list)
 
@@ -243,7 +249,8 @@ def read(header: pathlib.Path) -> list[Page]:
     pages = [Page(mark[1], mark[2], header.name) for mark in marks]
     first = re.match(r"/\*.*?\*/|(//[^\n]*\n)+", text, re.DOTALL)
     if first:  # But for its first line, which is for those that look into the file.
-        pages[0].opening = bare(first[0].strip("/*\n").partition("\n")[2])
+        overview = next((page for page in pages if page.name == "libredlock"), pages[0])
+        overview.opening = bare(first[0].strip("/*\n").partition("\n")[2])
     ends = [mark.start() for mark in marks[1:]] + [len(text)]
     for page, mark, end in zip(pages, marks, ends):
         (read_c if is_c else read_cpp)(page, text[mark.end():end])

@@ -2,11 +2,6 @@
 # functions that stand on a page lead to it. That of the tool is made from its help.
 # test/docs/check_man.py holds them against the headers and the tool.
 
-headers = files('../../include/redlock/redlock.h', '../../include/redlock/blocking.h',
-  '../../include/redlock/completions.h', '../../include/redlock/semaphore.h',
-  '../../include/redlock/redlock.hpp', '../../include/redlock/client.hpp',
-  '../../include/redlock/guards.hpp', '../../include/redlock/lock.hpp',
-  '../../include/redlock/options.hpp')
 from_headers = [python, files('from_headers.py')]
 
 sources = [

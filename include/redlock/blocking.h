@@ -2,7 +2,7 @@
  *
  * Each call waits until it has a result. A blocking client runs a background thread, which
  * communicates with the nodes and renews leases. Its locks are called mutexes. libredlock(3)
- * explains what a lease is and how a program learns that it has lost one.
+ * explains what a lease is, and redlock_lock_held(3) how a program learns that it has lost one.
  *
  * The options are the same as for redlock_client_new() and redlock_lock_new(). Every @error
  * argument may be NULL. Otherwise, when a call fails, it receives a message that gives the reason
@@ -113,126 +113,6 @@ REDLOCK_API int redlock_blocking_open(struct redlock_blocking **client, const ch
 REDLOCK_API int redlock_blocking_close(struct redlock_blocking *client);
 
 /**
- * Stops the client from acquiring locks, and waits up to @wait_ms until none of its mutexes is
- * held. Call it before redlock_blocking_close() to let the work in progress finish. See
- * redlock_client_drain() for details.
- *
- * Returns 0 on success, or one of these errors:
- *
- *   REDLOCK_ETIMEDOUT  A mutex was still held after @wait_ms. The client continues to refuse new
- *                      locks, and you can call the function again to keep waiting.
- *   REDLOCK_EINVAL     @client is NULL.
- *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      The function was called from a callback.
- *   REDLOCK_EFORKED    The function was called in a forked child.
- */
-REDLOCK_API int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms);
-
-/**
- * Changes the nodes of a running client, and waits up to @wait_ms for the change to take effect.
- * Mutexes that are held remain held. redlock_client_set_nodes() describes @urls and the procedure
- * for replacing all servers.
- *
- * Returns 0 on success, or one of these errors:
- *
- *   REDLOCK_ETIMEDOUT  The change had not taken effect after @wait_ms. @error gives the reason for
- *                      each new node that cannot vote yet. The client keeps using its current
- *                      nodes, and switches in the background as soon as it can. To cancel the
- *                      change, call the function again with the current nodes.
- *   REDLOCK_ECANCELED  A later call of this function superseded this one.
- *   REDLOCK_EINVAL, REDLOCK_EUNSUPPORTED
- *                      The new nodes were rejected for one of the reasons listed under
- *                      redlock_client_set_nodes(). Nothing has changed.
- *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      The function was called from a callback.
- *   REDLOCK_EFORKED    The function was called in a forked child.
- *   REDLOCK_ENOMEM     Out of memory.
- */
-REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *const *urls,
-					   size_t url_count, uint64_t wait_ms,
-					   struct redlock_error *error);
-
-/**
- * Closes a client that has no mutexes, without waiting for it to shut down. This function is
- * intended for the finalizers of garbage-collected languages. A lock must remain held even if the
- * program has dropped all references to it and to its client, so a detached mutex that is still
- * held also keeps the client open.
- *
- * Returns 0 on success, after which the client must not be used, or one of these errors:
- *
- *   REDLOCK_EBUSY    The client still has a mutex, or another thread is using the client. Nothing
- *                    has changed.
- *   REDLOCK_ECLOSED  Another thread is closing the client.
- *   REDLOCK_EFORKED  The function was called in a forked child, where the client's memory is
- *                    leaked.
- */
-REDLOCK_API int redlock_blocking_close_unused(struct redlock_blocking *client);
-
-/**
- * Retrieves the statistics of a client or of one of its nodes. These are the blocking equivalents
- * of redlock_client_stats(), redlock_client_node_stats() and redlock_client_stats_text().
- * redlock_blocking_stats_text() sets *@len to the length of the complete text, even if it does not
- * fit into @text.
- *
- * Returns 0 on success, or one of these errors:
- *
- *   REDLOCK_EINVAL   An argument is NULL, or there is no such node.
- *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EBUSY    The function was called from a callback.
- *   REDLOCK_EFORKED  The function was called in a forked child.
- */
-#define redlock_blocking_stats(client, stats)                                                      \
-	redlock_blocking_stats_sized((client), (stats), sizeof *(stats))
-REDLOCK_API int redlock_blocking_stats_sized(struct redlock_blocking *client,
-					     struct redlock_stats *stats, size_t size);
-#define redlock_blocking_node_stats(client, node, stats)                                           \
-	redlock_blocking_node_stats_sized((client), (node), (stats), sizeof *(stats))
-REDLOCK_API int redlock_blocking_node_stats_sized(struct redlock_blocking *client, size_t node,
-						  struct redlock_node_stats *stats, size_t size);
-REDLOCK_API int redlock_blocking_stats_text(struct redlock_blocking *client, const char *label,
-					    char *text, size_t size, size_t *len);
-
-/**
- * Queries the state of every node and, unless @resource is NULL, the owner of @resource. See
- * redlock_inspect() for details. The caller must free the result with free().
- *
- * Returns 0 and sets *@inspection on success, or one of these errors:
- *
- *   REDLOCK_EINVAL   @client or @inspection is NULL, or @resource is longer than 64 KiB.
- *   REDLOCK_ECLOSED  The client is closed.
- *   REDLOCK_EBUSY    The function was called from a callback.
- *   REDLOCK_EFORKED  The function was called in a forked child.
- *   REDLOCK_ENOMEM   Out of memory.
- */
-REDLOCK_API int redlock_blocking_inspect(struct redlock_blocking *client, const void *resource,
-					 size_t resource_len,
-					 struct redlock_inspection **inspection);
-
-/**
- * Checks whether any client holds the lock on @resource, and for how much longer. See
- * redlock_peek() for details.
- *
- * Returns 0 and sets *@holder on success, or one of these errors:
- *
- *   REDLOCK_EINVAL     @client, @resource or @holder is NULL, or @resource is empty or longer than
- *                      64 KiB.
- *   REDLOCK_ENOQUORUM  Too few nodes replied, or too few can vote yet, to determine the holder.
- *   REDLOCK_ECLOSED    The client is closed.
- *   REDLOCK_EBUSY      The function was called from a callback.
- *   REDLOCK_EFORKED    The function was called in a forked child.
- *   REDLOCK_ENOMEM     Out of memory.
- */
-REDLOCK_API int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
-				      size_t resource_len, struct redlock_holder *holder);
-
-/**
- * Works like redlock_blocking_peek(), but also explains a failure in @error, unless that is NULL.
- */
-REDLOCK_API int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resource,
-					 size_t resource_len, struct redlock_holder *holder,
-					 struct redlock_error *error);
-
-/**
  * Creates a mutex for @resource, without locking it. The function does not wait for the client's
  * thread, unless the client has a custom allocator.
  *
@@ -247,39 +127,6 @@ REDLOCK_API int redlock_mutex_new(struct redlock_mutex **mutex, struct redlock_b
 				  const struct redlock_lock_options *options);
 
 /**
- * Creates a mutex that locks either all of the @resources or none of them.
- *
- * The arguments and return values are the same as for redlock_lock_new_all(), with these additional
- * errors:
- *
- *   REDLOCK_EBUSY    The function was called from a callback.
- *   REDLOCK_EFORKED  The function was called in a forked child.
- */
-REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlock_blocking *client,
-				      const struct redlock_resource *resources, size_t count,
-				      const struct redlock_lock_options *options);
-
-/**
- * Creates a mutex that represents one permit of the semaphore @resource. At most @permits such
- * mutexes can be locked at the same time, across all clients. The other mutex functions work as
- * they do for a lock, except that redlock_mutex_leave() cannot pass a permit to another process.
- * The callbacks receive the mutex's underlying semaphore.
- *
- * redlock_mutex_new() with the permits option creates the same kind of mutex. Its callbacks receive
- * a lock, and it also supports per_thread.
- *
- * The arguments and return values are the same as for redlock_semaphore_new(), with these
- * additional errors:
- *
- *   REDLOCK_EBUSY    The function was called from a callback.
- *   REDLOCK_EFORKED  The function was called in a forked child.
- */
-REDLOCK_API int redlock_mutex_new_permit(struct redlock_mutex **mutex,
-					 struct redlock_blocking *client, const void *resource,
-					 size_t resource_len, uint32_t permits,
-					 const struct redlock_semaphore_options *options);
-
-/**
  * Frees a mutex and, if it is held, releases the lock in the background. No other thread may be
  * using the mutex. If @mutex is NULL, the function does nothing.
  *
@@ -287,24 +134,6 @@ REDLOCK_API int redlock_mutex_new_permit(struct redlock_mutex **mutex,
  * none of them is called after it returns. Otherwise it does not wait.
  */
 REDLOCK_API void redlock_mutex_free(struct redlock_mutex *mutex);
-
-/**
- * Transfers ownership of a mutex to its client, without releasing the lock. This function is
- * intended for the finalizers of garbage-collected languages, because a lock must remain held even
- * if the program has dropped all references to it. No other thread may be using the mutex, and it
- * must not be used afterwards. If @mutex is NULL, the function does nothing.
- *
- * If the mutex is held, the client keeps it. The client continues to renew the lease if auto_renew
- * is set, and to call on_at_risk and on_lost. It frees the mutex when the lease expires or is lost,
- * or when the client is closed. If the mutex is not held, the call is equivalent to
- * redlock_mutex_free().
- *
- * Returns true if the client keeps the mutex. In that case, on_lost is the last callback and is
- * called exactly once, possibly before this function returns. After a return value of false, no
- * further callback is called. For a mutex without callbacks, the function does not wait for the
- * client's thread, and returns whether the mutex is held at the time of the call.
- */
-REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
 
 /**
  * Acquires the lock, waiting up to @wait_ms for it. Pass 0 to try only once, or
@@ -371,25 +200,6 @@ REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock
 REDLOCK_API int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock_error *error);
 
 /**
- * Gives up the mutex without releasing the lease on the nodes, so that another process can take it
- * over. Afterwards the mutex is not held.
- *
- * Call redlock_mutex_token() first, and send the token to the other process. That process creates a
- * mutex with the token option set to it, and calls redlock_mutex_extend() before the lease expires.
- * See redlock_leave() for details.
- *
- * Returns 0 on success, or one of these errors:
- *
- *   REDLOCK_EEXPIRED      The mutex is not held.
- *   REDLOCK_ELOST         A renewal found that another client may hold the lock.
- *   REDLOCK_EUNSUPPORTED  The mutex is a reader or a semaphore permit.
- *
- * It can also return REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED or REDLOCK_EFORKED, as
- * redlock_mutex_lock() does.
- */
-REDLOCK_API int redlock_mutex_leave(struct redlock_mutex *mutex);
-
-/**
  * Cancels a redlock_mutex_lock() or redlock_mutex_extend() that is in progress on another thread.
  * The canceled call returns REDLOCK_ECANCELED.
  *
@@ -431,10 +241,23 @@ REDLOCK_API bool redlock_mutex_held(const struct redlock_mutex *mutex);
 REDLOCK_API uint64_t redlock_mutex_validity_ms(const struct redlock_mutex *mutex);
 
 /**
+ * Returns the owner token of the lease, or NULL if the mutex is not held. The token is valid until
+ * the next operation on the mutex. Only the thread that locked the mutex may call this function.
+ * See redlock_lock_token() for details.
+ */
+REDLOCK_API const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len);
+
+/**
  * Returns the fencing token of the lease, or 0 if the mutex is not held or the fence option is not
  * set. See redlock_lock_fence() for details.
  */
 REDLOCK_API uint64_t redlock_mutex_fence(const struct redlock_mutex *mutex);
+
+/**
+ * Returns the slot number of the permit that the mutex holds, or -1 if the mutex is not held or is
+ * not a semaphore permit. See redlock_semaphore_slot() for details.
+ */
+REDLOCK_API int redlock_mutex_slot(const struct redlock_mutex *mutex);
 
 /**
  * Returns the name of a mutex, or gets or sets the data pointer that its callbacks receive. These
@@ -447,26 +270,212 @@ REDLOCK_API void *redlock_mutex_data(const struct redlock_mutex *mutex);
 REDLOCK_API void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data);
 
 /**
- * Returns the mutex to which the @lock or @semaphore argument of a callback belongs. With the
- * per_thread option, this is the shared mutex that the program created. The result is NULL if there
- * is no such mutex, or if it has been freed or detached.
+ * Returns the mutex to which the @lock argument of a callback belongs. With the per_thread option,
+ * this is the shared mutex that the program created. The result is NULL if there is no such mutex,
+ * or if it has been freed or detached.
  */
 REDLOCK_API struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock);
+
+/**
+ * Creates a mutex that locks either all of the @resources or none of them.
+ *
+ * The arguments and return values are the same as for redlock_lock_new_all(), with these additional
+ * errors:
+ *
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
+ */
+REDLOCK_API int redlock_mutex_new_all(struct redlock_mutex **mutex, struct redlock_blocking *client,
+				      const struct redlock_resource *resources, size_t count,
+				      const struct redlock_lock_options *options);
+
+/**
+ * Gives up the mutex without releasing the lease on the nodes, so that another process can take it
+ * over. Afterwards the mutex is not held.
+ *
+ * Call redlock_mutex_token() first, and send the token to the other process. That process creates a
+ * mutex with the token option set to it, and calls redlock_mutex_extend() before the lease expires.
+ * See redlock_leave() for details.
+ *
+ * Returns 0 on success, or one of these errors:
+ *
+ *   REDLOCK_EEXPIRED      The mutex is not held.
+ *   REDLOCK_ELOST         A renewal found that another client may hold the lock.
+ *   REDLOCK_EUNSUPPORTED  The mutex is a reader or a semaphore permit.
+ *
+ * It can also return REDLOCK_EINVAL, REDLOCK_EBUSY, REDLOCK_ECLOSED or REDLOCK_EFORKED, as
+ * redlock_mutex_lock() does.
+ */
+REDLOCK_API int redlock_mutex_leave(struct redlock_mutex *mutex);
+
+/**
+ * Stops the client from acquiring locks, and waits up to @wait_ms until none of its mutexes is
+ * held. Call it before redlock_blocking_close() to let the work in progress finish. See
+ * redlock_client_drain() for details.
+ *
+ * Returns 0 on success, or one of these errors:
+ *
+ *   REDLOCK_ETIMEDOUT  A mutex was still held after @wait_ms. The client continues to refuse new
+ *                      locks, and you can call the function again to keep waiting.
+ *   REDLOCK_EINVAL     @client is NULL.
+ *   REDLOCK_ECLOSED    The client is closed.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
+ */
+REDLOCK_API int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms);
+
+/**
+ * Changes the nodes of a running client, and waits up to @wait_ms for the change to take effect.
+ * Mutexes that are held remain held. redlock_client_set_nodes() describes @urls and the procedure
+ * for replacing all servers.
+ *
+ * Returns 0 on success, or one of these errors:
+ *
+ *   REDLOCK_ETIMEDOUT  The change had not taken effect after @wait_ms. @error gives the reason for
+ *                      each new node that cannot vote yet. The client keeps using its current
+ *                      nodes, and switches in the background as soon as it can. To cancel the
+ *                      change, call the function again with the current nodes.
+ *   REDLOCK_ECANCELED  A later call of this function superseded this one.
+ *   REDLOCK_EINVAL, REDLOCK_EUNSUPPORTED
+ *                      The new nodes were rejected for one of the reasons listed under
+ *                      redlock_client_set_nodes(). Nothing has changed.
+ *   REDLOCK_ECLOSED    The client is closed.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
+ *   REDLOCK_ENOMEM     Out of memory.
+ */
+REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *const *urls,
+					   size_t url_count, uint64_t wait_ms,
+					   struct redlock_error *error);
+
+/**
+ * Queries the state of every node and, unless @resource is NULL, the owner of @resource. See
+ * redlock_inspect() for details. The caller must free the result with free().
+ *
+ * Returns 0 and sets *@inspection on success, or one of these errors:
+ *
+ *   REDLOCK_EINVAL   @client or @inspection is NULL, or @resource is longer than 64 KiB.
+ *   REDLOCK_ECLOSED  The client is closed.
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
+ *   REDLOCK_ENOMEM   Out of memory.
+ */
+REDLOCK_API int redlock_blocking_inspect(struct redlock_blocking *client, const void *resource,
+					 size_t resource_len,
+					 struct redlock_inspection **inspection);
+
+/**
+ * Checks whether any client holds the lock on @resource, and for how much longer. See
+ * redlock_peek() for details.
+ *
+ * Returns 0 and sets *@holder on success, or one of these errors:
+ *
+ *   REDLOCK_EINVAL     @client, @resource or @holder is NULL, or @resource is empty or longer than
+ *                      64 KiB.
+ *   REDLOCK_ENOQUORUM  Too few nodes replied, or too few can vote yet, to determine the holder.
+ *   REDLOCK_ECLOSED    The client is closed.
+ *   REDLOCK_EBUSY      The function was called from a callback.
+ *   REDLOCK_EFORKED    The function was called in a forked child.
+ *   REDLOCK_ENOMEM     Out of memory.
+ */
+REDLOCK_API int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
+				      size_t resource_len, struct redlock_holder *holder);
+
+/**
+ * Works like redlock_blocking_peek(), but also explains a failure in @error, unless that is NULL.
+ */
+REDLOCK_API int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resource,
+					 size_t resource_len, struct redlock_holder *holder,
+					 struct redlock_error *error);
+
+/**
+ * Retrieves the statistics of a client or of one of its nodes. These are the blocking equivalents
+ * of redlock_client_stats(), redlock_client_node_stats() and redlock_client_stats_text().
+ * redlock_blocking_stats_text() sets *@len to the length of the complete text, even if it does not
+ * fit into @text.
+ *
+ * Returns 0 on success, or one of these errors:
+ *
+ *   REDLOCK_EINVAL   An argument is NULL, or there is no such node.
+ *   REDLOCK_ECLOSED  The client is closed.
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
+ */
+#define redlock_blocking_stats(client, stats)                                                      \
+	redlock_blocking_stats_sized((client), (stats), sizeof *(stats))
+REDLOCK_API int redlock_blocking_stats_sized(struct redlock_blocking *client,
+					     struct redlock_stats *stats, size_t size);
+#define redlock_blocking_node_stats(client, node, stats)                                           \
+	redlock_blocking_node_stats_sized((client), (node), (stats), sizeof *(stats))
+REDLOCK_API int redlock_blocking_node_stats_sized(struct redlock_blocking *client, size_t node,
+						  struct redlock_node_stats *stats, size_t size);
+REDLOCK_API int redlock_blocking_stats_text(struct redlock_blocking *client, const char *label,
+					    char *text, size_t size, size_t *len);
+
+/* ---- redlock_mutex_new_permit(3): a mutex with the options of a semaphore handle ------------- */
+
+/**
+ * Creates a mutex that represents one permit of the semaphore @resource. At most @permits such
+ * mutexes can be locked at the same time, across all clients. The other mutex functions work as
+ * they do for a lock, except that redlock_mutex_leave() cannot pass a permit to another process.
+ * The callbacks receive the mutex's underlying semaphore.
+ *
+ * In new code, use redlock_mutex_new() with the permits option instead, which creates the same kind
+ * of mutex. Its callbacks receive a lock, and it also supports per_thread.
+ *
+ * The arguments and return values are the same as for redlock_semaphore_new(), with these
+ * additional errors:
+ *
+ *   REDLOCK_EBUSY    The function was called from a callback.
+ *   REDLOCK_EFORKED  The function was called in a forked child.
+ */
+REDLOCK_API int redlock_mutex_new_permit(struct redlock_mutex **mutex,
+					 struct redlock_blocking *client, const void *resource,
+					 size_t resource_len, uint32_t permits,
+					 const struct redlock_semaphore_options *options);
+
+/**
+ * Works like redlock_lock_mutex(), for the callbacks of a mutex from redlock_mutex_new_permit().
+ */
 REDLOCK_API struct redlock_mutex *
 redlock_semaphore_mutex(const struct redlock_semaphore *semaphore);
 
-/**
- * Returns the owner token of the lease, or NULL if the mutex is not held. The token is valid until
- * the next operation on the mutex. Only the thread that locked the mutex may call this function.
- * See redlock_lock_token() for details.
- */
-REDLOCK_API const char *redlock_mutex_token(const struct redlock_mutex *mutex, size_t *len);
+/* ---- redlock_mutex_detach(3): hooks for garbage collectors ----------------------------------- */
+
+/* These functions are for the finalizers of garbage-collected languages, in which a lock must
+ * remain held even if the program has dropped all references to it and to its client. */
 
 /**
- * Returns the slot number of the permit that the mutex holds, or -1 if the mutex is not held or is
- * not a semaphore permit. See redlock_semaphore_slot() for details.
+ * Transfers ownership of a mutex to its client, without releasing the lock. Outside a finalizer,
+ * use redlock_mutex_free() instead. No other thread may be using the mutex, and it must not be used
+ * afterwards. If @mutex is NULL, the function does nothing.
+ *
+ * If the mutex is held, the client keeps it. The client continues to renew the lease if auto_renew
+ * is set, and to call on_at_risk and on_lost. It frees the mutex when the lease expires or is lost,
+ * or when the client is closed. If the mutex is not held, the call is equivalent to
+ * redlock_mutex_free().
+ *
+ * Returns true if the client keeps the mutex. In that case, on_lost is the last callback and is
+ * called exactly once, possibly before this function returns. After a return value of false, no
+ * further callback is called. For a mutex without callbacks, the function does not wait for the
+ * client's thread, and returns whether the mutex is held at the time of the call.
  */
-REDLOCK_API int redlock_mutex_slot(const struct redlock_mutex *mutex);
+REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
+
+/**
+ * Closes a client that has no mutexes, without waiting for it to shut down. A detached mutex that
+ * is still held also keeps the client open. Outside a finalizer, use redlock_blocking_close()
+ * instead.
+ *
+ * Returns 0 on success, after which the client must not be used, or one of these errors:
+ *
+ *   REDLOCK_EBUSY    The client still has a mutex, or another thread is using the client. Nothing
+ *                    has changed.
+ *   REDLOCK_ECLOSED  Another thread is closing the client.
+ *   REDLOCK_EFORKED  The function was called in a forked child, where the client's memory is
+ *                    leaked.
+ */
+REDLOCK_API int redlock_blocking_close_unused(struct redlock_blocking *client);
 
 #ifdef __cplusplus
 }

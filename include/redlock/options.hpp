@@ -15,7 +15,7 @@ namespace redlock
 // node, or names the invalid option.
 class error : public std::runtime_error
 {
-    public:
+      public:
 	error(int status, const std::string &words) : std::runtime_error(words), status_(status)
 	{
 	}
@@ -25,20 +25,20 @@ class error : public std::runtime_error
 	explicit error(int status) : error(status, redlock_strerror(status))
 	{
 	}
-	// Returns the error code, such as REDLOCK_ENOQUORUM. libredlock(3) lists all of them.
+	// Returns the error code, such as REDLOCK_ENOQUORUM. redlock_errors(3) lists them all.
 	int status() const noexcept
 	{
 		return status_;
 	}
 
-    private:
+      private:
 	int status_;
 };
 
 // The argument of a handler, which describes what happened to a lock or to the nodes.
 class event
 {
-    public:
+      public:
 	event(int status, const redlock_report &report) noexcept : status_(status), report_(report)
 	{
 	}
@@ -62,7 +62,7 @@ class event
 		return report_;
 	}
 
-    private:
+      private:
 	int status_;
 	const redlock_report &report_;
 };

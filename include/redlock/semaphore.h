@@ -1,13 +1,14 @@
 /* semaphore.h - a counting semaphore, which allows up to N holders at a time.
  *
+ * In new code, use redlock_lock_new() with the permits option instead of these functions. Such a
+ * lock is the same as a semaphore handle, and works with the ordinary lock functions. The following
+ * description applies to both.
+ *
  * A semaphore with N permits consists of N slots, each of which is an ordinary lock. Slot i of the
  * semaphore NAME is the lock on the resource "NAME#i", starting with "NAME#0". Holding a permit
  * means holding one of these locks, so there can never be more holders than slots. libredlock(3)
- * explains what a lease is, when callbacks are called, and how a program learns that it has lost a
- * lease. All of that also applies to permits.
- *
- * A lock with the permits option of redlock_lock_new() is the same as a semaphore handle, but works
- * with the lock functions. Use that option in code that handles both locks and permits.
+ * explains what a lease is and when callbacks are called, and redlock_lock_held(3) how a program
+ * learns that it has lost a lease. All of that also applies to permits.
  *
  *   Permits  All clients of a semaphore must specify the same number of permits. If they do not,
  *            the largest number becomes the limit, and clients with a smaller number use only the
@@ -36,9 +37,6 @@ extern "C" {
 #endif
 
 /* ---- redlock_semaphore(3): a distributed semaphore, at most N holders at once ---------------- */
-
-/* Maximum number of permits per semaphore. */
-#define REDLOCK_PERMITS_MAX 64
 
 struct redlock_semaphore;
 

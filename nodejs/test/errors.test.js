@@ -63,7 +63,7 @@ describe('codes', together, () => {
     const declared = fs.readFileSync(path.join(root, 'nodejs/index.d.ts'), 'utf8');
     const [, type] = /type RedlockErrorCode =([^;]*);/.exec(declared);
     const known = [...type.matchAll(/\| '(\w+)'/g)].map(([, name]) => name);
-    const header = fs.readFileSync(path.join(root, 'include/redlock/redlock.h'), 'utf8');
+    const header = fs.readFileSync(path.join(root, 'include/redlock/errors.h'), 'utf8');
     const codes = [...header.matchAll(/\tX\((\w+), -\d+/g)].map(([, name]) => name);
     // No client is ever in a forked process, or used by two threads; random bytes are always there.
     const never = ['EFORKED', 'ETHREAD', 'EABANDONED', 'EENTROPY'];

@@ -34,7 +34,7 @@ describe('all options', () => {
     };
     const known = [...optionsOf('ClientOptions'), ...optionsOf('LockOptions')];
     const missing = [];
-    for (const [file, struct] of [['redlock', 'options'], ['redlock', 'lock_options'],
+    for (const [file, struct] of [['options', 'options'], ['options', 'lock_options'],
            ['semaphore', 'semaphore_options']]) {
       const header = fs.readFileSync(path.join(root, `include/redlock/${file}.h`), 'utf8');
       const [, text] = new RegExp(`struct redlock_${struct} {\\n([^]*?)\\n};`).exec(header);

@@ -14,7 +14,6 @@ import shutil
 import subprocess
 import sys
 
-HEADERS = ("redlock.h", "blocking.h", "completions.h", "semaphore.h")
 # scdoc ends each paragraph with an empty one.
 HARMLESS = "skipping paragraph macro"
 
@@ -147,8 +146,8 @@ def main():
     pages = Pages(root)
     faults = [*show_faults(pages, scdoc), *source_faults(pages, root)]
     count = 0
-    for name in HEADERS:
-        header = (root / "include/redlock" / name).read_text(encoding="utf-8")
+    for path in (root / "include/redlock").glob("*.h"):
+        header = path.read_text(encoding="utf-8")
         count += len(list(functions(header)))
         faults += [*function_faults(pages, header), *member_faults(pages, header)]
     if len(sys.argv) > 3:

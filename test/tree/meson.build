@@ -28,9 +28,7 @@ test('portability', find_program('check_portability.sh'), suite: 'tree',
 test('dev on other systems', find_program('check_dev.sh'), suite: 'tree', args: root)
 test('exported symbols', python, suite: 'tree',
   args: [files('check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
-    redlock_lib.get_static_lib(), redlock_map, root / 'include/redlock/redlock.h',
-    root / 'include/redlock/blocking.h', root / 'include/redlock/completions.h',
-    root / 'include/redlock/semaphore.h'])
+    redlock_lib.get_static_lib(), redlock_map, c_headers])
 test('abi', python, suite: 'tree',
   args: [files('check_abi.py'), root, redlock_lib.get_shared_lib()])
 test('forbidden calls', python, suite: 'tree',

@@ -167,7 +167,7 @@ class Table:
     common_groups = "OUTPUT", "NODES"  # OPTIONS_EVERYWHERE, which may also precede the verb.
 
     def load(self) -> "Table":
-        self.members = struct_members("redlock.h", "redlock_options")
+        self.members = struct_members("options.h", "redlock_options")
         comments = {member.name: member.comment for member in self.members}
         for _, (name, letter, groups, _, _, rest) in calls(read("cli/args/options.def")):
             self.options.append(
@@ -584,8 +584,8 @@ def go_block(block: Block) -> Iterator[str]:
 # ---- Checks --------------------------------------------------------------------------------------
 
 SIZED_STRUCTS = {
-    "redlock_options": "redlock.h",
-    "redlock_lock_options": "redlock.h",
+    "redlock_options": "options.h",
+    "redlock_lock_options": "options.h",
     "redlock_semaphore_options": "semaphore.h",
 }
 # The size of a pointer, and the alignment of uint64_t.

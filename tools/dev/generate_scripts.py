@@ -20,7 +20,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "lib/redis/lua"
 OUTPUT = "lib/redis/script.c"
 CONSTANTS = {
-    "REDLOCK_OWNER_READERS": "include/redlock/redlock.h",
+    "REDLOCK_OWNER_READERS": "include/redlock/inspect.h",
     "RLK_OWNER_OTHER_TYPE": "lib/text/other_type.h",
 }
 STRING = r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\""""

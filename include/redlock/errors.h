@@ -1,0 +1,114 @@
+/* errors.h - error codes and their messages. Included by redlock.h. */
+#ifndef REDLOCK_ERRORS_H
+#define REDLOCK_ERRORS_H
+
+#include <redlock/common.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- redlock_errors(3): error codes and their messages --------------------------------------- */
+
+/* Functions and callbacks report success as REDLOCK_OK, which is 0, and failure as one of the
+ * following negative codes. Where a function fills in a struct redlock_error, its text gives the
+ * details.
+ *
+ *   REDLOCK_EHELD         Another owner's keys were in the way, and the program chose not to wait.
+ *                         This alone does not prove that anyone holds the lock, because the keys
+ *                         may belong to a competing attempt that fails too. Try again later, or
+ *                         use the option unless_held to leave work to another owner.
+ *   REDLOCK_ETIMEDOUT     Another owner still held the lock when the wait timed out. If the lock
+ *                         never becomes free, run "redlock status NAME" to see who holds it.
+ *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Other clients may still be able
+ *                         to acquire the lock. Raise an alert, and run "redlock status" to find the
+ *                         cause.
+ *   REDLOCK_EEXPIRED      The nodes granted the lock too slowly, or the lease expired before it was
+ *                         renewed. Stop the protected work immediately, then look for pauses in the
+ *                         client and for slow nodes. Extending or releasing a lock that is not held
+ *                         also returns this code.
+ *   REDLOCK_ELOST         A majority of the nodes reports that the lease no longer belongs to this
+ *                         client. Stop the protected work. Either the keys were deleted or evicted,
+ *                         a majority of the nodes lost its data, or the owner token is wrong.
+ *   REDLOCK_EMISMATCH     Other clients use different nodes, a different key format or a different
+ *                         maximum TTL, and this client is configured with REDLOCK_MISMATCH_REFUSE.
+ *                         The error text names one such client and the difference. Give all clients
+ *                         the same settings. Old settings continue to conflict until their maximum
+ *                         TTL has elapsed.
+ *   REDLOCK_ECANCELED     The program canceled the operation or freed the lock. No action is
+ *                         needed.
+ *   REDLOCK_ECLOSED       The client is closing. No action is needed.
+ *   REDLOCK_EBUSY         The lock is already held, or another operation on it is in progress.
+ *                         Wait for that operation's callback.
+ *   REDLOCK_EINVAL        An argument, URL or option is invalid. The error text identifies it.
+ *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
+ *                         node_may_change is combined with a caller-supplied token, a reader or
+ *                         several resources. The error text explains what to install or change.
+ *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation
+ *                         failure.
+ *   REDLOCK_EENTROPY      The system could not supply random bytes for an owner token. Fix the
+ *                         machine's source of randomness.
+ *   REDLOCK_EFORKED       The client was created in the parent process. Create the client after the
+ *                         program has forked or become a daemon.
+ *   REDLOCK_ETHREAD       A function was called from a thread other than the loop's. Call it on the
+ *                         loop's thread, or use redlock_blocking(3).
+ *   REDLOCK_EABANDONED    A thread exited while it held a per_thread mutex. Unlock the mutex before
+ *                         the thread exits.
+ *
+ * The report that a callback receives contains each node's answer, including the reason why a node
+ * did not grant the lock; see redlock_report(3). If a node did not answer, look for slow commands
+ * or swapping on that server, or for a network failure. A key that is missing from a single node is
+ * harmless, because the next renewal restores it. */
+
+/* These are the error codes, with their numeric values and the messages that redlock_strerror()
+ * returns for them. The values never change. The description of each function lists the errors that
+ * it can return. */
+#define REDLOCK_ERRORS(X)                                                                          \
+	X(EINVAL, -1, "invalid argument")                                                          \
+	X(ENOMEM, -2, "out of memory")                                                             \
+	X(EBUSY, -3, "the lock is already held, or an operation on it is under way")               \
+	X(EHELD, -4, "held by another owner")                                                      \
+	X(ENOQUORUM, -5, "too few nodes can vote")                                                 \
+	X(ETIMEDOUT, -6, "still held by another owner when the wait timed out")                    \
+	X(EEXPIRED, -7, "the lease ran out, or the lock is not held")                              \
+	X(ELOST, -8, "a majority of the nodes no longer has this lease")                           \
+	X(ECANCELED, -9, "cancelled")                                                              \
+	X(ECLOSED, -10, "the client is closed")                                                    \
+	X(EUNSUPPORTED, -11, "not supported by this build or by the servers")                      \
+	X(EENTROPY, -12, "no random bytes for an owner token")                                     \
+	X(EFORKED, -13, "created by the parent process: create a client after fork() or daemon()") \
+	X(ETHREAD, -14, "called from a thread other than the event loop's")                        \
+	X(EABANDONED, -15, "its thread exited without calling redlock_mutex_unlock()")             \
+	X(EMISMATCH, -16, "other clients use a different node list, key format or maximum TTL")
+
+#define REDLOCK_ERROR_ENUM(name, value, text) REDLOCK_##name = (value),
+enum redlock_status { REDLOCK_OK = 0, REDLOCK_ERRORS(REDLOCK_ERROR_ENUM) };
+#undef REDLOCK_ERROR_ENUM
+
+/* An error code together with a human-readable explanation. A function that takes this structure,
+ * as an argument or in its options, overwrites both members whenever it fails. Other functions,
+ * such as redlock_acquire(), never touch it, so pass their result to redlock_strerror(). */
+struct redlock_error {
+	/* One of the error codes, or 0. */
+	int status;
+	/* The explanation, including the reason for each node. It never contains a password or an
+	 * owner token. */
+	char text[1024];
+};
+
+/**
+ * Returns a short description of @status. For example, the description of REDLOCK_EHELD is
+ * "held by another owner", and that of 0 is "ok". The string is static and never NULL.
+ */
+REDLOCK_API const char *redlock_strerror(int status);
+
+/**
+ * Returns the symbolic name of @status, such as "REDLOCK_EHELD". The string is static and never
+ * NULL.
+ */
+REDLOCK_API const char *redlock_status_name(int status);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

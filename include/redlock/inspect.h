@@ -1,0 +1,386 @@
+/* inspect.h - queries about nodes, holders and waiting clients. Included by redlock.h. */
+#ifndef REDLOCK_INSPECT_H
+#define REDLOCK_INSPECT_H
+
+#include <redlock/options.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- redlock_inspect(3): query the state of the nodes and the owner of a lock ---------------- */
+
+/* The value that is reported instead of an owner token when readers hold the lock. See
+ * redlock_lock_options(3). */
+#define REDLOCK_OWNER_READERS "redlock:shared"
+
+/* The state of the connection to a node. */
+enum redlock_node_state {
+	/* The node is not connected. The client will retry after a delay. */
+	REDLOCK_NODE_DOWN = 0,
+	/* The client is resolving the host name, connecting, or performing the handshake. */
+	REDLOCK_NODE_CONNECTING,
+	/* The node is connected, and votes if guard_ms is 0. */
+	REDLOCK_NODE_UP,
+	/* The node has failed to answer within the node timeout. */
+	REDLOCK_NODE_SUSPECT,
+	/* The node is connected but cannot vote. Its error gives the reason. */
+	REDLOCK_NODE_BARRED
+};
+
+/* Flags for the information that a node hides from its user, and that the library therefore cannot
+ * check. */
+enum redlock_unseen {
+	/* INFO server is unavailable, so the library cannot detect that the node was restarted from
+	 * an old copy of its data, or that two URLs lead to the same server. */
+	REDLOCK_UNSEEN_PROCESS = 1,
+	/* CONFIG GET is unavailable, so the library cannot check whether the node writes every
+	 * change to disk. */
+	REDLOCK_UNSEEN_DISK = 2,
+	/* INFO memory is unavailable, so the library cannot check whether the node may evict locks
+	 * when its memory is full. */
+	REDLOCK_UNSEEN_EVICTION = 4,
+	/* The library cannot read the node's clock. */
+	REDLOCK_UNSEEN_CLOCK = 8
+};
+
+/* The part of an inspection that describes one node. Strings whose value is unknown are empty. */
+struct redlock_node_status {
+	/* The node's host:port or socket path, without credentials. */
+	const char *address;
+	/* The state of the connection. */
+	enum redlock_node_state state;
+	/* The server software, which is "redis" or "valkey". */
+	const char *product;
+	/* The server's version, such as "7.0.15". */
+	const char *version;
+	/* The role that the server reports, such as "master" or "replica". */
+	const char *role;
+	/* The reason why the node cannot vote or did not report the owner, or an empty string. */
+	const char *error;
+	/* The round-trip time of this inspection in microseconds, or 0 if the node did not
+	 * answer. */
+	uint32_t rtt_us;
+	/* The time until the node can vote, whether early or after its restart guard, or 0 if it
+	 * does not have to wait. */
+	uint64_t guard_ms;
+	/* True if the node is known to write every change to disk. */
+	bool durable;
+	/* True if the next five members, from @held to in_line, are known. */
+	bool answered;
+	/* True if the resource's key exists on this node. */
+	bool held;
+	/* The owner token that is stored in the key, or REDLOCK_OWNER_READERS. Keep the token
+	 * secret, because any client that knows it can release the lock. */
+	const void *owner;
+	/* The length of the owner token, in bytes. */
+	size_t owner_len;
+	/* The time until the key expires, or -1 if it never does. */
+	int64_t remaining_ms;
+	/* The number of clients in the queue for the resource, up to 1000. It is -1 if the number
+	 * is unknown, or if no client has permission to queue. */
+	int32_t in_line;
+	/* The server's mode, which is "standalone", "cluster" or "sentinel". This member and the
+	 * following ones date from the client's most recent handshake with the node. */
+	const char *mode;
+	/* The server's maxmemory-policy, such as "noeviction". */
+	const char *eviction;
+	/* The amount by which the node's wall clock is ahead of the local clock. It is unknown if
+	 * @unseen includes REDLOCK_UNSEEN_CLOCK. */
+	int64_t clock_ahead_ms;
+	/* The position in the list, counting from 1, of another node that is the same server, or 0
+	 * if there is none. */
+	unsigned same_as;
+	/* A bitwise OR of enum redlock_unseen flags. It is 0 while the node is not connected. */
+	unsigned unseen;
+	/* The permissions that the node has denied to its user since the handshake, in the syntax
+	 * of ACL SETUSER, such as "+info +config|get". */
+	const char *lacks;
+};
+
+/* The latest answer of a witness, which is a Sentinel or a server of a Cluster. */
+struct redlock_witness_status {
+	/* The host:port of the witness. */
+	const char *address;
+	/* The host:port of the master that it names, or an empty string. */
+	const char *master;
+	/* The configuration epoch of that master. Witnesses agree only if their epochs do. */
+	uint64_t epoch;
+	/* The reason why the witness does not answer, or an empty string. */
+	const char *error;
+	/* The code of that error. An inspection does not wait for more than a majority, so this is
+	 * REDLOCK_NODE_ERROR_CONNECTING until a witness has answered or failed for the first time.
+	 */
+	enum redlock_node_error error_code;
+};
+
+/* The state of a node that is a Sentinel group, or a voter in a Cluster. */
+struct redlock_group_status {
+	/* The kind of group, which is "sentinel" or "cluster". */
+	const char *kind;
+	/* The host:port of the master, or an empty string if no majority names one. */
+	const char *master;
+	/* True if the master is connected, and had a replica at the time of the handshake. */
+	bool has_replica;
+	/* The index of the group's first node. The three voters of a Cluster have the same value,
+	 * and list the same witnesses in the same order. */
+	size_t first_voter;
+	/* The size of the group, including witnesses that do not answer. */
+	size_t total;
+	/* The number of witnesses that must name the same master. */
+	size_t quorum;
+	/* The largest number of witnesses that currently do. */
+	size_t agree;
+	/* The number of elements in @witnesses. It differs from @total if the address of a witness
+	 * is unknown, or if the URL lists one that has left the group. */
+	size_t witness_count;
+	/* An array with one element for each witness. */
+	const struct redlock_witness_status *witnesses;
+};
+
+/* The result of redlock_inspect(). It is valid only until the callback returns. */
+struct redlock_inspection {
+	/* The number of nodes. */
+	size_t node_count;
+	/* The number of nodes that must agree. */
+	size_t quorum;
+	/* An array with one element for each node. */
+	const struct redlock_node_status *nodes;
+	/* An array that indicates, for each node, whether it currently grants locks. Even a
+	 * connected node may refuse them, for example because it is new, its memory is full, or its
+	 * user lacks a permission. The node's error gives the reason. */
+	const bool *can_vote;
+	/* The number of nodes that can vote. This client cannot acquire a lock if the number is
+	 * less than the quorum or, with two lists of nodes, if either list lacks its own quorum. */
+	size_t voters;
+	/* The number of lists of nodes, which is 1 or 2. */
+	size_t list_count;
+	/* The lists of nodes. If there are two, the old list comes first. */
+	const struct redlock_list *lists;
+	/* The conflicting settings of other clients, as described in redlock_report(3). */
+	const char *mismatch;
+	/* The holder of the lock on the resource, as redlock_peek() would report it from the same
+	 * answers. It is NULL if no resource was given, or if the answers are inconclusive. */
+	const struct redlock_holder *holder;
+	/* A bit mask in which bit i is set if nodes[i] has the holder's key. If there is no holder,
+	 * the mask refers to the owner that has keys on the most nodes. */
+	uint32_t holder_nodes;
+	/* An array with the error code of each node. */
+	const enum redlock_node_error *error_codes;
+	/* An array with a pointer for each node, which is NULL if the node is a single server. */
+	const struct redlock_group_status *const *groups;
+};
+
+/* The callback that receives the result of redlock_inspect(). @status is 0 or REDLOCK_ECLOSED. With
+ * a Sentinel or Cluster URL, it can also be REDLOCK_ENOMEM. */
+typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
+				   const struct redlock_inspection *inspection, void *data);
+
+/**
+ * Queries the state of every node, and optionally the owner of a resource.
+ *
+ * The result shows whether each node would grant a lock and, if not, why. The @unseen member of
+ * each node lists what could not be checked. Unless @resource is NULL, the result also shows which
+ * owner holds @resource. The inspection does not modify the nodes.
+ *
+ * The operation takes at most one node timeout, plus one connect timeout for nodes that are still
+ * connecting. It can take twice as long if @resource appears to be free.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL   @client or @cb is NULL, or @resource is longer than 64 KiB.
+ *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
+ *   REDLOCK_ENOMEM   Memory could not be allocated.
+ */
+REDLOCK_API int redlock_inspect(struct redlock_client *client, const void *resource,
+				size_t resource_len, redlock_inspect_cb cb, void *data);
+
+/* The holder of a lock, which is either one owner or a group of readers. */
+struct redlock_holder {
+	/* True if a quorum of the nodes has the same owner token. Otherwise no client holds the
+	 * lock. */
+	bool held;
+	/* The time until the lease expires unless it is renewed. It is -1 if the key never expires
+	 * or the lock is not held. */
+	int64_t remaining_ms;
+	/* The NUL-terminated owner token, or REDLOCK_OWNER_READERS. A longer token, which another
+	 * library may have set, is truncated. Keep the token secret, because any client that knows
+	 * it can release the lock. A key that expires but is not a string, such as the lock of
+	 * Redisson, has no token and is reported as "redlock:other-type". */
+	char owner[REDLOCK_TOKEN_MAX + 1];
+	/* The length of the owner token before any truncation, in bytes. */
+	size_t owner_len;
+};
+
+/* The callback that receives the result of redlock_peek(). @holder is valid only until the callback
+ * returns. */
+typedef void (*redlock_peek_cb)(struct redlock_client *client, int status,
+				const struct redlock_holder *holder, void *data);
+
+/**
+ * Checks whether any client holds the lock on @resource, and for how much longer.
+ *
+ * The query does not modify the nodes. @cb is called as soon as the answers are conclusive, so a
+ * node that hangs delays the result only if its answer is decisive. A lock is reported as free only
+ * after a second round of answers, because a lease can move between nodes when it is renewed.
+ *
+ * The holder can change at any moment, so the only way to be sure that a lock is available is to
+ * acquire it.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
+ *                    64 KiB.
+ *   REDLOCK_ECLOSED  The client is closing.
+ *   REDLOCK_ENOMEM   Memory could not be allocated.
+ *
+ * @cb receives the status 0 on success, or one of the following errors:
+ *
+ *   REDLOCK_ENOQUORUM  The result is inconclusive, because too few nodes answered or the nodes
+ *                      cannot vote yet.
+ *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ */
+REDLOCK_API int redlock_peek(struct redlock_client *client, const void *resource,
+			     size_t resource_len, redlock_peek_cb cb, void *data);
+
+/* The callback that receives the result of redlock_peek_ex(). @holder and @report are valid only
+ * until the callback returns. */
+typedef void (*redlock_peek_ex_cb)(struct redlock_client *client, int status,
+				   const struct redlock_holder *holder,
+				   const struct redlock_report *report, void *data);
+
+/**
+ * Works like redlock_peek(), but also reports the answer of each node.
+ *
+ * If the query fails, pass the report to redlock_report_text() to find out why. A node that has the
+ * key has the vote REDLOCK_VOTE_HELD, and one on which the lock is free has REDLOCK_VOTE_GRANTED.
+ */
+REDLOCK_API int redlock_peek_ex(struct redlock_client *client, const void *resource,
+				size_t resource_len, redlock_peek_ex_cb cb, void *data);
+
+/**
+ * Return the number of nodes and the size of the quorum, respectively.
+ *
+ * The quorum is node_count / 2 + 1. With two lists of nodes, the functions return the number of
+ * distinct nodes and the smallest number of nodes that can form a majority of both lists.
+ *
+ * redlock_client_quorum() always returns the size of a majority. The number of nodes that must
+ * currently agree is larger while the client relies on early votes, and is available in reports and
+ * inspections.
+ */
+REDLOCK_API size_t redlock_client_node_count(const struct redlock_client *client);
+REDLOCK_API size_t redlock_client_quorum(const struct redlock_client *client);
+
+/**
+ * Returns a description of the other clients' settings that conflict with this client's.
+ *
+ * The string is the same as the @mismatch member described in redlock_report(3), and is valid until
+ * the loop runs again. It is empty if no conflict is known or @client is NULL. The function does
+ * not contact the nodes, so a long-running program can call it periodically.
+ */
+REDLOCK_API const char *redlock_client_mismatch(const struct redlock_client *client);
+
+/* ---- redlock_find_clients(3): list the clients that hold or wait for a distributed lock ------ */
+
+/* The relationship of a client to a resource. The values never change. */
+enum redlock_role {
+	/* The client holds the lock exclusively. */
+	REDLOCK_ROLE_HOLDER = 0,
+	/* The client holds the lock as a reader, possibly together with other readers. */
+	REDLOCK_ROLE_READER = 1,
+	/* The client holds a permit of the semaphore with that name. */
+	REDLOCK_ROLE_PERMIT = 2,
+	/* The client is waiting in the queue on the nodes. */
+	REDLOCK_ROLE_WAITING = 3
+};
+
+/* A client that holds a lock or is waiting for it. */
+struct redlock_client_info {
+	/* The client's relationship to the resource. */
+	enum redlock_role role;
+	/* For REDLOCK_ROLE_PERMIT, the number of the permit, counting from 0. */
+	unsigned slot;
+	/* The number of nodes that report this client, which is at least a quorum. */
+	size_t nodes;
+	/* The time left on the client's lease. It is -1 if the client is waiting or the key never
+	 * expires. */
+	int64_t remaining_ms;
+	/* The time at which the client requested the lock, in milliseconds since the Unix epoch, or
+	 * -1 if it is unknown. If the client had to wait, it acquired the lock later than this. */
+	int64_t asked_ms;
+	/* The first characters of the client's owner token, which are not secret. */
+	const char *token;
+	/* An identifier of the lease. It is the same for all resources that were acquired together
+	 * as one lock. */
+	uint32_t lease;
+	/* The host on which the client runs. If the client could not be identified, then @host,
+	 * @user and @purpose are empty strings, and @pid is 0. */
+	const char *host;
+	/* The user account under which the client runs on that host. */
+	const char *user;
+	/* The client's purpose. See the option of that name in redlock_options(3). */
+	const char *purpose;
+	/* The client's process ID. */
+	uint32_t pid;
+	/* The reason why the client could not be identified, or an empty string if it was. */
+	const char *unknown;
+};
+
+/* The result of redlock_find_clients(). It is valid only until the callback returns. */
+struct redlock_clients {
+	/* The number of nodes. */
+	size_t node_count;
+	/* The size of a majority, as returned by redlock_client_quorum(). */
+	size_t quorum;
+	/* The number of nodes that answered. If it is less than the quorum, nothing is known about
+	 * the clients. */
+	size_t answers;
+	/* The number of elements in @clients. */
+	size_t count;
+	/* The holders, followed by the waiting clients in queue order. At most 100 readers and 100
+	 * waiting clients are listed. */
+	const struct redlock_client_info *const *clients;
+	/* The number of readers, up to 1000. */
+	size_t readers;
+	/* The number of permits that are held. */
+	size_t permits;
+	/* The number of clients in the queue, up to 1000. Clients that wait by polling are not
+	 * counted. */
+	size_t waiting;
+};
+
+/* The callback that receives the result of redlock_find_clients(). @status is 0, REDLOCK_ECLOSED or
+ * REDLOCK_ENOMEM. */
+typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
+				   const struct redlock_clients *clients, void *data);
+
+/**
+ * Lists the clients that hold @resource, as a lock or a semaphore, and those that are waiting for
+ * it.
+ *
+ * The query does not modify the nodes. It takes at most two node timeouts, plus one connect timeout
+ * for nodes that are still connecting.
+ *
+ * An owner token identifies the client that generated it, and the names of that client's
+ * connections contain its host, user, process and purpose. A client can therefore be identified as
+ * long as it is connected, provided that the node's user has the permission +client|list. Each node
+ * has to scan all of its connections to answer, so use this function for diagnosis rather than for
+ * polling.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL   @client, @resource or @cb is NULL, or @resource is empty or longer than
+ *                    64 KiB.
+ *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
+ *   REDLOCK_ENOMEM   Memory could not be allocated. @cb can also receive this status.
+ */
+REDLOCK_API int redlock_find_clients(struct redlock_client *client, const void *resource,
+				     size_t resource_len, redlock_clients_cb cb, void *data);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,474 @@
+/* options.h - the options of locks and clients. Included by redlock.h. */
+#ifndef REDLOCK_OPTIONS_H
+#define REDLOCK_OPTIONS_H
+
+#include <redlock/report.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- redlock_lock_options(3): the options of a lock ------------------------------------------ */
+
+/* The options of a lock. Initialize the structure with redlock_lock_options_init(), then change the
+ * members that you need. All times are in milliseconds. */
+struct redlock_lock_options {
+	/* The size of the structure, which redlock_lock_options_init() sets. Do not change it. */
+	size_t size;
+	/* The duration of a lease. Without auto_renew, a lease starts with at least 98% of this
+	 * time (or of max_hold_ms, if that is shorter), less the drift allowance and the time that
+	 * the nodes took to answer. Default: 0, which selects the client's TTL. */
+	uint32_t ttl_ms;
+	/* The remaining validity below which on_at_risk is called. Default: 0, which selects one
+	 * third of the TTL, or of max_hold_ms if that is shorter. */
+	uint32_t at_risk_ms;
+	/* The maximum time for which the lock is held. The lease expires after this time, no matter
+	 * how often it is renewed. It must be more than 2 ms, and longer than the nodes take to
+	 * answer. Default: 0, which means no limit. */
+	uint64_t max_hold_ms;
+	/* Renews the lease automatically, every third of its TTL, until it is released.
+	 * Default: false. */
+	bool auto_renew;
+	/* Obtains a fencing token with each lease; see redlock_lock_fence(). Default: false. */
+	bool fence;
+	/* A caller-supplied owner token to use instead of random ones. The token is copied.
+	 * Default: NULL. */
+	const void *token;
+	/* The length of the token, from 1 to REDLOCK_TOKEN_MAX bytes. */
+	size_t token_len;
+	/* A callback that is called when the lease is about to expire without having been renewed,
+	 * or just before on_lost if a renewal finds that the keys were deleted. It is skipped if
+	 * the lease has already expired, for example while the process was paused, so stop the work
+	 * in on_lost too. The status is always 0. In the report, validity_ms is the time that
+	 * remains, and @reason is the error code of the last renewal. redlock_report_text()
+	 * explains why the lease is at risk. Default: NULL. */
+	redlock_lock_cb on_at_risk;
+	/* A callback that is called when the program loses a lease that it has not released. The
+	 * status is REDLOCK_EEXPIRED if the lease expired, REDLOCK_ELOST if a renewal found that
+	 * another client may have held the lock, and REDLOCK_ECLOSED after redlock_client_close().
+	 * Default: NULL. */
+	redlock_lock_cb on_lost;
+	/* A pointer that is passed to on_at_risk, on_lost and on_waiting. */
+	void *data;
+	/* Makes the lock a reader. Several readers can hold the lock at the same time, but never
+	 * together with a writer, which is any lock without this option. It cannot be combined with
+	 * @fence, or with the client's node_may_change. Default: false. */
+	bool shared;
+	/* A callback that reports, once a second, why redlock_acquire() is still waiting. See that
+	 * function for the details. Default: NULL. */
+	redlock_lock_cb on_waiting;
+	/* If redlock_lock_new() fails, it stores the error code and an explanation here before it
+	 * returns, such as "ttl_ms: 90000 is above the client's max_ttl_ms, 60000 ms".
+	 * Default: NULL. */
+	struct redlock_error *error;
+	/* Allows any number of threads to share a mutex, which then behaves as if each thread had
+	 * its own. This option is valid only for redlock_mutex_new(), and cannot be combined with
+	 * @token. Default: false. */
+	bool per_thread;
+	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
+	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
+	 * one of several machines should do. Allow a wait of several seconds, and treat every other
+	 * failure as an error. The wait continues while competing clients split the votes, and
+	 * while too few nodes can vote. It fails with REDLOCK_ENOQUORUM if another owner may have
+	 * held the lock in the meantime, because the work may already have been done. Readers do
+	 * not count as another owner, and for a lock on several resources only the first resource
+	 * is considered. Identifying the owner requires permission to run scripts on the nodes. If
+	 * the lock is refused and the owner cannot be read, it also fails with REDLOCK_ENOQUORUM,
+	 * and the report has the errors of the nodes. A client that is cut off from the nodes can
+	 * miss another owner's lease, so the winner should hold the lock for longer than the others
+	 * wait. Default: false. */
+	bool unless_held;
+	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
+	 * this for a lease that another process will take over. That process sets both this option
+	 * and @token, and so renews the lease with the same TTL. It falls back to ttl_ms if the
+	 * token contains no TTL, or one that exceeds max_ttl_ms. Default: false. */
+	bool ttl_in_token;
+	/* The maximum time for which redlock_acquire() keeps waiting while too few nodes can vote.
+	 * After that, it fails with REDLOCK_ENOQUORUM, even if it would have waited longer for
+	 * another owner. Use 1 to fail immediately. Default: 0, which means that only the overall
+	 * wait time applies. */
+	uint64_t quorum_wait_ms;
+	/* Makes the lock one permit of a semaphore that allows this many holders at a time, at most
+	 * 64. It cannot be combined with @token, @shared, unless_held or
+	 * several resources. Default: 0, which creates an ordinary lock. */
+	uint32_t permits;
+	/* Reserved for the library; do not change it. It occupies what would otherwise be padding,
+	 * so that any new option increases the size of the structure. */
+	uint32_t reserved;
+};
+
+/** Initializes the options of a lock to their defaults. */
+#define redlock_lock_options_init(options)                                                         \
+	redlock_lock_options_init_sized((options), sizeof *(options))
+REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *options, size_t size);
+
+/* The maximum length of a caller-supplied owner token, in bytes. */
+#define REDLOCK_TOKEN_MAX 64
+
+/* The maximum number of permits per semaphore. */
+#define REDLOCK_PERMITS_MAX 64
+
+/* Three options change the kind of a lock: @token, @shared and @permits.
+ *
+ * The @token option lets a process take over a lease that another process acquired. With a
+ * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
+ * acquired through this lock object. The first process passes on the result of redlock_lock_token()
+ * and then calls redlock_leave(). Parties that must exclude each other must never use the same
+ * token. Readers cannot have a caller-supplied token.
+ *
+ * If you acquire with caller-supplied tokens, use a new one for each acquisition, because a delayed
+ * release deletes any later lease that has the same token. Within one client, a reused token
+ * tolerates a command that is executed up to one TTL after its connection was closed or lost.
+ * Another process must wait that long after the token's former user has closed its client or
+ * exited, unless it only takes over the lease. See "Reusing a token" in docs/leases.md. A node is
+ * not asked to grant a token until it has answered the last release of it, so an attempt that
+ * follows another one immediately may fail with REDLOCK_ENOQUORUM.
+ *
+ * The @shared option makes the lock a reader, which requires permission to run scripts on every
+ * node. Readers and writers wait in the same queue, so neither can starve the other. When the first
+ * reader's turn comes, all waiting readers acquire the lock together. A reader cannot be
+ * upgraded to a writer, and a program that requests the write lock while it holds the read lock
+ * ends up waiting for itself.
+ *
+ * The @permits option makes the lock a permit of the semaphore @resource, whose name must be at
+ * least 3 bytes shorter than 64 KiB. redlock_acquire() then acquires any free slot, in the way that
+ * redlock_semaphore(3) describes, and stores its number in the report. The other functions apply to
+ * the lease of that slot, with two exceptions: redlock_lock_resource() returns the name of the
+ * semaphore, and redlock_leave() is not supported. Fencing tokens of different slots cannot be
+ * compared. A semaphore does not exclude an ordinary lock of the same name, even if it has only one
+ * permit. */
+
+/* ---- redlock_options(3): the options of a client --------------------------------------------- */
+
+/* A custom memory allocator for a client and its locks. The functions must behave like the C
+ * library functions of the same names. */
+struct redlock_allocator {
+	/* Returns zero-filled memory, or NULL on failure. */
+	void *(*calloc)(size_t count, size_t size, void *data);
+	/* Frees a block that calloc returned. */
+	void (*free)(void *block, void *data);
+	/* A pointer that is passed to both functions. */
+	void *data;
+};
+
+/* The modes of the restart guard. A node that has been restarted or flushed may have lost leases
+ * that are still valid, and a node that has never been used looks the same. The restart guard
+ * determines when such a node may vote.
+ *
+ * For tests on disposable servers, leave the guard on and shorten the delay by setting max_ttl_ms
+ * to a small value, such as 10000, in all clients. */
+enum redlock_guard {
+	/* The node is guarded for max_ttl_ms after the first client connects to it, by which time
+	 * any lease that it lost has expired. There are two exceptions. First, a node that restarts
+	 * with all of its data, because it writes every change to disk (appendfsync always), votes
+	 * immediately. Second, a server that has already been running for max_ttl_ms and shows no
+	 * sign of data loss votes early, while it is still guarded. All nodes of the list must then
+	 * agree, even to renew a lease. A list with a single node has early votes only if the node
+	 * is on a loopback address or a Unix socket. */
+	REDLOCK_GUARD_ON = 0,
+	/* All nodes vote immediately. This is unsafe unless the nodes never lose data. */
+	REDLOCK_GUARD_OFF = 1,
+	/* The program guarantees that the nodes never lose data, so all of them vote
+	 * immediately. */
+	REDLOCK_GUARD_DURABLE = 2,
+	/* Admits new nodes, as "redlock admit" does. Run that command instead, and never leave this
+	   mode in a program that acquires locks: if all nodes restart without their data, they look
+	   new again, and the program can then acquire a lock that is still held. By using this
+	   mode, the caller guarantees that no lock has ever been acquired on this list of nodes.
+	   The client records this on the nodes, which then vote immediately for all clients that
+	   connect afterward, and within a few seconds for those that are connected. Nothing is
+	   recorded unless all nodes of the list have answered and appear to be new. A node does not
+	   appear to be new if its guard has expired, if it holds locks, or if it has lost data
+	   since a client first connected. In that case, its error gives the reason. */
+	REDLOCK_GUARD_NEW = 3
+};
+
+/* Determines how a client treats other clients whose settings conflict with its own. Settings
+ * conflict if the lists of nodes share no majority, or if the key format or max_ttl_ms differs.
+ *
+ * Clients with conflicting settings can hold the same lock at the same time. To detect this, each
+ * client records its settings on the nodes and reads those of the other clients, both when it
+ * connects and at least every 20 seconds. A conflict can be detected only between clients that
+ * connect to at least one common node.
+ *
+ * In every mode, a client with a Cluster URL fails with REDLOCK_EMISMATCH while it sees that it has
+ * three voters and another client has one, or the reverse. For that check, it records and reads
+ * settings on the Cluster even with REDLOCK_MISMATCH_IGNORE. */
+enum redlock_mismatch {
+	/* Reports the conflict in the @mismatch member of reports and inspections (see
+	 * redlock_report(3) and redlock_inspect(3)), and issues a warning. */
+	REDLOCK_MISMATCH_TELL = 0,
+	/* Reports the conflict, and acquires no locks while it lasts, so redlock_acquire() fails
+	 * with REDLOCK_EMISMATCH. Leases that are already held are still renewed. */
+	REDLOCK_MISMATCH_REFUSE = 1,
+	/* Neither records nor reads settings. Use this for clients that differ intentionally. */
+	REDLOCK_MISMATCH_IGNORE = 2,
+	/* Reports the conflict, but does not record this client's settings. Use this in programs
+	 * that acquire no locks. This mode also reports clients whose lists of nodes are compatible
+	 * but not identical, which means that they are at a different step of a change of
+	 * servers. */
+	REDLOCK_MISMATCH_LOOK = 3
+};
+
+/* The callback that receives one line of text for each decision that the client makes. The line has
+ * no trailing newline, and never contains a password or an owner token.
+ *
+ * Each warning also appears in the trace, as a line that begins with "warning: ". To receive only
+ * the warnings, use redlock_warning_cb. */
+typedef void (*redlock_trace_cb)(struct redlock_client *client, const char *line, void *data);
+
+/* The kinds of warnings. A client issues each warning only once, and at most 64 warnings of one
+ * kind unless another limit is stated. Later versions of the library may add kinds, so log those
+ * that you do not recognize. */
+enum redlock_warning_kind {
+	/* Another client has conflicting settings; see enum redlock_mismatch. The subject describes
+	 * that client. */
+	REDLOCK_WARNING_MISMATCH = 0,
+	/* A node may evict locks when its memory is full. The subject is its address. */
+	REDLOCK_WARNING_EVICTION = 1,
+	/* A failover of a node may go unnoticed. The subject is its address. */
+	REDLOCK_WARNING_UNSEEN_FAILOVERS = 2,
+	/* A key that expires but is not a string is treated as another library's lock. The subject
+	 * is the key. The limit is 16 keys. */
+	REDLOCK_WARNING_KEY_TYPE = 3,
+	/* TLS files are set, but connections are not encrypted because no node has a rediss:// URL.
+	 * The subject is the name of the option. */
+	REDLOCK_WARNING_TLS_UNUSED = 4,
+	/* The TLS files have changed but cannot be reloaded. This warning can recur after a
+	 * successful reload. The limit is 32 warnings. */
+	REDLOCK_WARNING_TLS_RELOAD = 5,
+	/* Environment variables that are named like settings are ignored. */
+	REDLOCK_WARNING_ENVIRONMENT = 6,
+	/* A change of nodes cannot finish, because too few of the old nodes can vote. */
+	REDLOCK_WARNING_CHANGE_STUCK = 7,
+	/* A lease expires soon, because max_hold_ms allows no further renewal. The subject is the
+	 * name of the resource. The limit is 16 names, so use on_at_risk to stop the work. */
+	REDLOCK_WARNING_MAX_HOLD = 8,
+	/* Some Sentinels or Cluster servers do not answer. They count toward the total until they
+	 * are removed. The subject is the address of the node. */
+	REDLOCK_WARNING_WITNESSES = 9
+};
+
+/* A warning for the program's log. Its strings are printable ASCII, in which "?" replaces any other
+ * byte, and never contain a password or an owner token. Later versions of the library may add
+ * members at the end. */
+struct redlock_warning {
+	/* The kind of the warning. Test this member, because the text may change. */
+	enum redlock_warning_kind kind;
+	/* What the warning is about, or an empty string if its kind has no subject. A long subject
+	 * is truncated. */
+	const char *subject;
+	/* The complete message, as one line without a prefix or a trailing newline. */
+	const char *text;
+};
+
+/* The callback that receives a client's warnings. @warning and its strings are valid only during
+ * the call.
+ *
+ * The callback runs on the loop's thread, and never inside another function of the library, so
+ * warnings about the options arrive when the loop first runs. It must not block, but may call any
+ * function of the library. It is never called after the callback of redlock_client_close(), or in a
+ * forked child.
+ *
+ * For a blocking client, it runs on the client's thread with the same restrictions as on_quorum,
+ * possibly before redlock_blocking_open() has returned. */
+typedef void (*redlock_warning_cb)(struct redlock_client *client,
+				   const struct redlock_warning *warning, void *data);
+
+struct redlock_credentials;
+
+/* The callback that supplies the user name and password for one connection to a node. @address
+ * identifies the node in the same form as in reports, and is valid only during the call.
+ *
+ * The library calls this function at the start of every handshake, including after a reconnect, so
+ * a password can be changed without creating a new client. While a lock is waiting in the queue,
+ * the client has a second connection to each node, which performs its own handshake.
+ *
+ * The callback should call redlock_credentials_set() and return 0. If it returns 0 without that
+ * call, the client connects without a password. If the credentials are temporarily unavailable, the
+ * callback should return a nonzero value, such as the result of redlock_credentials_fail(). The
+ * handshake then fails, the node's error gives the reason, and the client retries after the usual
+ * delay.
+ *
+ * The callback runs on the loop's thread and delays all other work of the client, so it must not
+ * block; fetch the secrets in advance. The only functions that it may call on @client or its locks
+ * are redlock_lock_held() and redlock_lock_validity_ms(). It is never called after the callback of
+ * redlock_client_close(). */
+typedef int (*redlock_credentials_cb)(struct redlock_client *client, const char *address,
+				      struct redlock_credentials *credentials, void *data);
+
+/* The callback that reports whether locks can be acquired, for use in health checks. @status is 0
+ * if enough nodes can vote, and REDLOCK_ENOQUORUM otherwise, in which case redlock_report_text()
+ * explains why. The callback may call any function of the library.
+ *
+ * The client notices that a node hangs or refuses locks only when a lock or redlock_inspect() sends
+ * it a request. */
+typedef void (*redlock_quorum_cb)(struct redlock_client *client, int status,
+				  const struct redlock_report *report, void *data);
+
+/* The options of a client. Initialize the structure with redlock_options_init(), then change the
+ * members that you need. All times are in milliseconds. redlock_client_new() copies the strings and
+ * the allocator. */
+struct redlock_options {
+	/* The size of the structure, which redlock_options_init() sets. Do not change it. */
+	size_t size;
+	/* The duration of a lease. Default: 10000. */
+	uint32_t ttl_ms;
+	/* The longest TTL that any client of these nodes uses. This is also how long the restart
+	 * guard keeps a node from voting after it starts; see enum redlock_guard. All clients must
+	 * use the same value, and ttl_ms must not exceed it. Default: 60000. */
+	uint32_t max_ttl_ms;
+	/* The maximum clock drift, which is the difference between the rates of any two clocks, in
+	 * parts per million. Default: 10000 (1%). */
+	uint32_t drift_ppm;
+	/* The time within which a node must answer for its vote to count. It starts when the loop
+	 * writes the command, whereas the validity of a lease is counted from the call. While a new
+	 * client is making its first connections, connect_timeout_ms applies instead until a
+	 * majority of the nodes is connected. Default: 0, which selects one twentieth of ttl_ms,
+	 * but at least 50 and at most 500. */
+	uint32_t node_timeout_ms;
+	/* The time limit for connecting to one address of a node, including the handshake. If an
+	 * address does not answer and the host name has further addresses, the client tries the
+	 * next one after a quarter of this time. Default: 2000. */
+	uint32_t connect_timeout_ms;
+	/* The percentage of the TTL that must remain for an acquire to succeed. Default: 20. */
+	uint32_t min_validity_percent;
+	/* The minimum delay between two attempts to acquire a lock. The delays are random, and grow
+	 * up to retry_max_ms. Default: 5. */
+	uint32_t retry_min_ms;
+	/* The maximum delay between two attempts to acquire a lock. Default: 250. */
+	uint32_t retry_max_ms;
+	/* The minimum delay before the client reconnects to a node. The delays are random, and grow
+	 * up to reconnect_max_ms. Default: 50. */
+	uint32_t reconnect_min_ms;
+	/* The maximum delay before the client reconnects to a node. A delay is cut short when the
+	 * client loses its quorum or a renewal fails. Default: 5000. */
+	uint32_t reconnect_max_ms;
+	/* The maximum number of unanswered requests per node. Beyond it, the node is only asked to
+	 * renew and release the keys that it may have. Default: 65536. */
+	uint32_t max_in_flight;
+	/* The mode of the restart guard, which determines when new and restarted nodes may vote.
+	 * Default: REDLOCK_GUARD_ON. */
+	enum redlock_guard guard;
+	/* The format that turns a resource name into a key. It must contain one %s, which stands
+	 * for the name. Write %% for a literal percent sign. Default: "%s". */
+	const char *key_format;
+	/* The prefix of the connection names that CLIENT LIST shows. The library appends the
+	 * client's host, process, user and purpose, which redlock_find_clients() reads.
+	 * Default: "libredlock". */
+	const char *client_name;
+	/* The allocator for the client and its locks. Default: NULL, which selects the C library's
+	 * allocator. */
+	const struct redlock_allocator *allocator;
+	/* A callback that receives a line of text for each decision. Default: NULL. */
+	redlock_trace_cb trace;
+	/* A pointer that is passed to the trace callback. */
+	void *trace_data;
+	/* The path of a PEM file with the certificate authorities to trust for rediss:// nodes. The
+	 * client reads all TLS files when it is created, and reads them again before a new
+	 * connection if they have changed. It ignores a changed file that cannot be used. Each file
+	 * may be up to 16 MiB in size. Default: NULL, which selects the system's authorities. */
+	const char *tls_ca_file;
+	/* The path of a PEM file with the client's certificate, followed by its chain. It requires
+	 * tls_key_file. Default: NULL. */
+	const char *tls_cert_file;
+	/* The path of a PEM file with the private key for that certificate. The key must not be
+	 * protected by a passphrase. Default: NULL. */
+	const char *tls_key_file;
+	/* Set this if another server can take over a node's address without breaking the
+	 * connection, for example behind a proxy. Each vote then runs a script that uses INFO to
+	 * verify that the server is still the same, which is slower. A node that does not allow
+	 * INFO in scripts cannot vote, and its error reports this. The option cannot be used with
+	 * caller-supplied tokens, readers or locks on several resources. It also disables early
+	 * votes. It does not make it safe to switch an address to another server that has been used
+	 * before: start that server empty, after the old one has stopped. Default: false. */
+	bool node_may_change;
+	/* Makes locks wait by polling instead of in the queue on the nodes. Use this if the nodes'
+	 * users lack the permissions that queueing requires. Default: false. */
+	bool wait_in_pauses;
+	/* The maximum number of times in a row that a lease is handed over between locks of this
+	 * client before other clients get their turn. A value of 0 disables handovers.
+	 * Default: 16. */
+	uint32_t hand_max;
+	/* A callback that supplies the user name and password for each handshake. Default: NULL,
+	 * which selects the credentials in credentials_file or in the URLs. */
+	redlock_credentials_cb credentials;
+	/* A pointer that is passed to the credentials callback. */
+	void *credentials_data;
+	/* Prevents a node from voting if its INFO reply does not identify the server process, as is
+	 * the case behind some proxies. A failover of such a node could go unnoticed, and so could
+	 * a restart unless INFO includes the uptime. The node's error states what is missing.
+	 * Without this option, the node votes, and reports flag it in unseen_failovers. Note that a
+	 * proxy that forwards INFO is indistinguishable from the server itself, and requires
+	 * node_may_change instead. Default: false. */
+	bool refuse_unseen_failovers;
+	/* A few words that describe what the client does, for people who want to know who holds a
+	 * lock; see redlock_find_clients(). The first 64 bytes are visible to all users of the
+	 * nodes, so the text must not contain secrets. Default: NULL, which selects the name of the
+	 * program. */
+	const char *purpose;
+	/* The path of a file that contains the user name and password on two lines, or only the
+	 * password. The file is read at each handshake, so a password can be changed without
+	 * creating a new client. If this option is set, the URLs must not contain credentials. To
+	 * use a separate file for each URL, list the paths in the order of the URLs, separated by
+	 * "\n". The credentials callback takes precedence over this option. Default: NULL, which
+	 * selects the credentials in the URLs. */
+	const char *credentials_file;
+	/* A callback that is called once it is known whether enough nodes can vote, and again
+	 * whenever that changes. Default: NULL. */
+	redlock_quorum_cb on_quorum;
+	/* A pointer that is passed to on_quorum. */
+	void *on_quorum_data;
+	/* Determines how the client treats other clients with conflicting settings.
+	 * Default: REDLOCK_MISMATCH_TELL. */
+	enum redlock_mismatch mismatch;
+	/* Reserved for the library; do not change it. It occupies what would otherwise be padding,
+	 * so that any new option increases the size of the structure. */
+	uint32_t reserved;
+	/* A callback that receives warnings for the program's log. Default: NULL. */
+	redlock_warning_cb on_warning;
+	/* A pointer that is passed to on_warning. */
+	void *on_warning_data;
+};
+
+/**
+ * Initializes the options of a client to their defaults.
+ *
+ * The macro passes the size of the structure, so that a program can run with other versions of the
+ * library. A newer library uses the defaults for members that are missing from the program's
+ * header. An older library rejects the options with REDLOCK_EINVAL if a member that it does not
+ * know is nonzero.
+ */
+#define redlock_options_init(options) redlock_options_init_sized((options), sizeof *(options))
+REDLOCK_API void redlock_options_init_sized(struct redlock_options *options, size_t size);
+
+/**
+ * Supplies the user name and password from within a redlock_credentials_cb.
+ *
+ * Call this function only while the callback is running. If it is called more than once, the last
+ * call takes effect. @user may be NULL or an empty string to select the default user.
+ *
+ * The library copies both strings, so the program may wipe its own copies immediately. The library
+ * never logs its copies, and overwrites them when the handshake is complete.
+ *
+ * Returns 0 on success, or one of the following errors:
+ *
+ *   REDLOCK_EINVAL  @credentials is NULL, @password is NULL or empty, or one of the strings is
+ *                   64 KiB or longer.
+ *   REDLOCK_ENOMEM  Memory could not be allocated. The callback should return this error too.
+ */
+REDLOCK_API int redlock_credentials_set(struct redlock_credentials *credentials, const char *user,
+					const char *password);
+
+/**
+ * Records, from within a redlock_credentials_cb, why no credentials are available.
+ *
+ * The string @why is copied and becomes part of the node's error, so it must not contain secrets.
+ * The function returns REDLOCK_ECANCELED, which the callback can return in turn.
+ */
+REDLOCK_API int redlock_credentials_fail(struct redlock_credentials *credentials, const char *why);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

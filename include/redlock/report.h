@@ -1,0 +1,311 @@
+/* report.h - the reports that callbacks receive. Included by redlock.h. */
+#ifndef REDLOCK_REPORT_H
+#define REDLOCK_REPORT_H
+
+#include <redlock/errors.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- redlock_report(3): the outcome of an operation and the answer of each node -------------- */
+
+/* The answer of one node to a request. */
+enum redlock_vote {
+	/* The node had not yet answered when the outcome was decided. */
+	REDLOCK_VOTE_NONE = 0,
+	/* The node set, extended or deleted the key as requested. */
+	REDLOCK_VOTE_GRANTED,
+	/* Another owner holds the key on this node. */
+	REDLOCK_VOTE_HELD,
+	/* The node does not have this lease's key. This applies to extending and releasing. */
+	REDLOCK_VOTE_MISSING,
+	/* The request failed. The @error member of the node's report gives the reason. */
+	REDLOCK_VOTE_ERROR,
+	/* The node did not answer in time. It may nevertheless have set the key. */
+	REDLOCK_VOTE_TIMED_OUT,
+	/* The request was not sent, because there is no connection to the node. This includes
+	 * servers that rejected the connection, for example because of a wrong password. */
+	REDLOCK_VOTE_UNREACHABLE,
+	/* The node does not vote yet, because it is new or was recently restarted and may have lost
+	 * a lease. See enum redlock_guard. */
+	REDLOCK_VOTE_WITHHELD
+};
+
+/* The part of a report that describes one node. */
+struct redlock_node_report {
+	/* The node's host:port or socket path, without credentials. */
+	const char *address;
+	/* The node's answer. */
+	enum redlock_vote vote;
+	/* The round-trip time of the request in microseconds, or 0 if the node did not answer. */
+	uint32_t rtt_us;
+	/* For REDLOCK_VOTE_HELD, the time left on the other owner's lease. For
+	 * REDLOCK_VOTE_WITHHELD, the time until the node can vote. The value is -1 if it is
+	 * unknown. */
+	int64_t remaining_ms;
+	/* The reason for REDLOCK_VOTE_ERROR, REDLOCK_VOTE_UNREACHABLE or REDLOCK_VOTE_WITHHELD. For
+	 * other votes, this is an empty string. */
+	const char *error;
+};
+
+/* A list of nodes, more than half of which must agree. A client normally has one list. While its
+ * servers are being replaced, it has an old and a new list and needs a majority of each; see
+ * redlock_client_set_nodes().
+ *
+ * While a list relies on early votes (see enum redlock_guard), all of its nodes must agree. The
+ * @quorum member reflects this here, in reports and in inspections. */
+struct redlock_list {
+	/* The number of nodes in the list. */
+	size_t node_count;
+	/* The number of nodes that must agree. */
+	size_t quorum;
+	/* The number of nodes that agreed or, if no request was sent, the number that can vote. */
+	size_t agree;
+	/* A bit mask in which bit i is set if nodes[i] of the report or inspection belongs to this
+	 * list. */
+	uint32_t nodes;
+};
+
+/* The way in which a lock waited. The values never change. */
+enum redlock_way {
+	/* The lock did not wait. */
+	REDLOCK_WAY_NONE = 0,
+	/* The lock waited behind another lock of the same client. */
+	REDLOCK_WAY_CLIENT = 1,
+	/* The lock waited in the queue on the nodes, which notify the next client in turn. */
+	REDLOCK_WAY_LINE = 2,
+	/* The lock waited by polling. This happens when too few nodes allow it to queue, and for
+	 * locks on several resources and locks with a caller-supplied token. */
+	REDLOCK_WAY_PAUSES = 3
+};
+
+/* Classifies the error of a node. Programs should test this code rather than the error text, which
+ * is meant for people and may be reworded. The values never change, but later versions may add
+ * more, so treat an unknown value as REDLOCK_NODE_ERROR_OTHER.
+ *
+ * A node that is excluded only because its user is not permitted to run INFO has the code
+ * REDLOCK_NODE_ERROR_NOPERM_INFO, regardless of which option excludes it. */
+enum redlock_node_error {
+	/* There is no error, and the error text is empty. */
+	REDLOCK_NODE_ERROR_NONE = 0,
+	/* The error has no more specific code. */
+	REDLOCK_NODE_ERROR_OTHER,
+	/* The connection was refused. */
+	REDLOCK_NODE_ERROR_REFUSED,
+	/* The Unix socket does not exist. */
+	REDLOCK_NODE_ERROR_NO_SOCKET,
+	/* The process is not permitted to use the socket. */
+	REDLOCK_NODE_ERROR_SOCKET_DENIED,
+	/* The host or its network is unreachable. */
+	REDLOCK_NODE_ERROR_NO_ROUTE,
+	/* No more file descriptors are available. */
+	REDLOCK_NODE_ERROR_TOO_MANY_FILES,
+	/* The host name could not be resolved. */
+	REDLOCK_NODE_ERROR_RESOLVE,
+	/* The client is still connecting to the node. This code appears in reports. */
+	REDLOCK_NODE_ERROR_CONNECTING,
+	/* The server did not answer in time. */
+	REDLOCK_NODE_ERROR_NO_ANSWER,
+	/* The reply is not one that a Redis server would send. */
+	REDLOCK_NODE_ERROR_PROTOCOL,
+	/* The port does not accept TLS connections. */
+	REDLOCK_NODE_ERROR_NO_TLS,
+	/* The server does not support TLS 1.2 or later. */
+	REDLOCK_NODE_ERROR_TLS_VERSION,
+	/* The client certificate is missing or was rejected. */
+	REDLOCK_NODE_ERROR_CLIENT_CERT,
+	/* The server's certificate was issued for a different host. */
+	REDLOCK_NODE_ERROR_CERT_NAME,
+	/* The issuer of the server's certificate is not trusted. */
+	REDLOCK_NODE_ERROR_CERT_AUTHORITY,
+	/* The server's certificate has expired. */
+	REDLOCK_NODE_ERROR_CERT_EXPIRED,
+	/* The server's certificate is not yet valid. */
+	REDLOCK_NODE_ERROR_CERT_NOT_YET,
+	/* The credentials file or callback did not supply credentials. */
+	REDLOCK_NODE_ERROR_NO_CREDENTIALS,
+	/* The server is in protected mode. */
+	REDLOCK_NODE_ERROR_PROTECTED_MODE,
+	/* The server has reached its connection limit. */
+	REDLOCK_NODE_ERROR_MAX_CLIENTS,
+	/* The user name or password is wrong. */
+	REDLOCK_NODE_ERROR_WRONGPASS,
+	/* The password is wrong, on a server that has no ACL users. */
+	REDLOCK_NODE_ERROR_BAD_PASSWORD,
+	/* The server requires a password. */
+	REDLOCK_NODE_ERROR_NOAUTH,
+	/* The client sent a password, but the server has none configured. */
+	REDLOCK_NODE_ERROR_EXTRA_PASSWORD,
+	/* The user lacks permission for a command or channel. */
+	REDLOCK_NODE_ERROR_NOPERM,
+	/* The user lacks permission to access the key. */
+	REDLOCK_NODE_ERROR_NOPERM_KEY,
+	/* The user lacks permission to run INFO. */
+	REDLOCK_NODE_ERROR_NOPERM_INFO,
+	/* A required command is not available on the server. */
+	REDLOCK_NODE_ERROR_NO_COMMAND,
+	/* The database number is out of range. */
+	REDLOCK_NODE_ERROR_NO_DATABASE,
+	/* The server was a replica when the client connected. */
+	REDLOCK_NODE_ERROR_REPLICA,
+	/* The server has become a replica since the client connected. */
+	REDLOCK_NODE_ERROR_READONLY,
+	/* The server is neither a master nor a replica. */
+	REDLOCK_NODE_ERROR_NOT_MASTER,
+	/* The server is a Sentinel. */
+	REDLOCK_NODE_ERROR_SENTINEL,
+	/* The server is Garnet, which is not supported. */
+	REDLOCK_NODE_ERROR_GARNET,
+	/* The same server is listed twice. */
+	REDLOCK_NODE_ERROR_DUPLICATE,
+	/* The option refuse_unseen_failovers excludes the node. */
+	REDLOCK_NODE_ERROR_UNSEEN_FAILOVER,
+	/* The server reports no run_id, which node_may_change requires. */
+	REDLOCK_NODE_ERROR_NO_RUN_ID,
+	/* The server does not allow INFO in scripts, which node_may_change requires. */
+	REDLOCK_NODE_ERROR_SCRIPT_INFO,
+	/* The server is loading its data. */
+	REDLOCK_NODE_ERROR_LOADING,
+	/* The server is busy running a long script. */
+	REDLOCK_NODE_ERROR_BUSY,
+	/* The server cannot write to its disk. */
+	REDLOCK_NODE_ERROR_MISCONF,
+	/* The server has reached its memory limit. */
+	REDLOCK_NODE_ERROR_OOM,
+	/* The server has too few replicas to accept writes. */
+	REDLOCK_NODE_ERROR_NOREPLICAS,
+	/* The key holds a value of a different type, and never expires. */
+	REDLOCK_NODE_ERROR_WRONGTYPE,
+	/* A Redis Cluster returned an error that has no more specific code. */
+	REDLOCK_NODE_ERROR_CLUSTER,
+	/* The URL selects a database other than 0, which a Redis Cluster does not support. */
+	REDLOCK_NODE_ERROR_CLUSTER_DB,
+	/* The keys belong to different hash slots. */
+	REDLOCK_NODE_ERROR_CROSSSLOT,
+	/* The key belongs to another shard. */
+	REDLOCK_NODE_ERROR_MOVED,
+	/* The hash tag of the key format belongs to another shard, which the error text names. */
+	REDLOCK_NODE_ERROR_WRONG_SHARD,
+	/* The key format needs a hash tag. */
+	REDLOCK_NODE_ERROR_NO_HASH_TAG,
+	/* The restart guard applies because the node is new, or its address has passed to a server
+	 * with other data. */
+	REDLOCK_NODE_ERROR_GUARD_NEW,
+	/* The restart guard applies because the node is new or was restarted. */
+	REDLOCK_NODE_ERROR_GUARD_RESTARTED,
+	/* The restart guard applies, and the server process cannot be identified because it reports
+	 * no run_id. */
+	REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID,
+	/* The restart guard applies, and a single remote server cannot vote early. */
+	REDLOCK_NODE_ERROR_GUARD_REMOTE,
+	/* The restart guard applies, and the node cannot vote early because not all nodes are
+	 * available. */
+	REDLOCK_NODE_ERROR_GUARD_PARTIAL,
+	/* The TTL is so short that the server has too little time to answer. */
+	REDLOCK_NODE_ERROR_SHORT_TTL,
+	/* No majority of the Sentinels, or of the Cluster's servers, confirms a master. */
+	REDLOCK_NODE_ERROR_UNCONFIRMED,
+	/* The group has more than 64 Sentinels or Cluster servers. */
+	REDLOCK_NODE_ERROR_GROUP_SIZE,
+	/* A host in the group's URL is not a Sentinel of that master, or not part of a Cluster. */
+	REDLOCK_NODE_ERROR_NOT_WITNESS,
+	/* The Sentinels require a password, or have rejected it. */
+	REDLOCK_NODE_ERROR_SENTINEL_AUTH,
+	/* The Cluster is down, or is moving the slot of the locks. */
+	REDLOCK_NODE_ERROR_SLOT,
+	/* The restart guard applies because the group is new, or has a new or restarted master. */
+	REDLOCK_NODE_ERROR_GUARD_TERM
+};
+
+/* The outcome of one operation. A report is valid only until the callback that receives it
+ * returns. */
+struct redlock_report {
+	/* The number of nodes. */
+	size_t node_count;
+	/* The number of nodes that must agree. With two lists of nodes, each list must reach its
+	 * own quorum, and this is the smallest number of nodes that can satisfy both. */
+	size_t quorum;
+	/* An array with one element for each node. */
+	const struct redlock_node_report *nodes;
+	/* The duration of the deciding round of votes, in microseconds. */
+	uint32_t elapsed_us;
+	/* The number of rounds of votes that the operation took. It is 0 if another lock of this
+	 * client handed its lease over without contacting the nodes. */
+	uint32_t attempts;
+	/* The time from the call to the decision. */
+	uint64_t waited_ms;
+	/* The remaining validity of the lease, or 0 if the lock is not held. */
+	uint64_t validity_ms;
+	/* The fencing token, or 0 if there is none. */
+	uint64_t fence;
+	/* The way in which the most recent redlock_acquire() was waiting when it completed. */
+	enum redlock_way way;
+	/* For on_waiting, the number of clients ahead of this one in the queue on the nodes, or -1
+	 * if it is unknown. */
+	int64_t ahead;
+	/* A bit mask in which bit i is set if a restart or failover of nodes[i] may go unnoticed,
+	 * which could let a second client acquire a lock that is already held. See the option
+	 * refuse_unseen_failovers in redlock_options(3). */
+	uint32_t unseen_failovers;
+	/* The name of the lock, as returned by redlock_lock_resource(). For a permit, this is the
+	 * name of the semaphore. It is NULL if the report concerns only the nodes. */
+	const char *resource;
+	/* The length of the name, in bytes. */
+	size_t resource_len;
+	/* The number of lists of nodes, which is 1 or 2. */
+	size_t list_count;
+	/* The lists of nodes. If there are two, the old list comes first. */
+	const struct redlock_list *lists;
+	/* A description of the other clients' settings that conflict with this client's, with one
+	 * line for each difference and advice on resolving it. The string is empty if no conflict
+	 * is known. See the option @mismatch in redlock_options(3). */
+	const char *mismatch;
+	/* An error code that supplements the status. For on_at_risk, it is the reason why the last
+	 * renewal failed: REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with
+	 * unless_held that fails with REDLOCK_ENOQUORUM, it is REDLOCK_EHELD if another owner may
+	 * have held the lock in the meantime. In all other cases it is 0. */
+	int reason;
+	/* An array with the error code of each node. */
+	const enum redlock_node_error *error_codes;
+	/* A bit mask in which bit i is set if, when the client connected, nodes[i] had a
+	 * maxmemory-policy that can evict locks. An eviction could let a second client acquire a
+	 * lock that is already held. */
+	uint32_t evicting_nodes;
+	/* For a permit, the number of the slot that the report describes, counting from 0. After a
+	 * successful acquire, this is the slot that is held. In all other reports it is -1. */
+	int64_t slot;
+};
+
+/* The callback that is called when an operation on @lock completes, and for notifications about its
+ * lease. @data is the pointer that the program supplied together with the callback. */
+typedef void (*redlock_lock_cb)(struct redlock_lock *lock, int status,
+				const struct redlock_report *report, void *data);
+
+/**
+ * Formats the outcome of an operation as one line of text.
+ *
+ * Pass the @report and @status that a callback received; @report may be NULL. The text contains the
+ * name of the lock, what happened, the nodes grouped by cause, and the next step that helps the
+ * most nodes. In on_at_risk and on_lost, it also says why the lease was not renewed. If there is
+ * too little room, some nodes are counted instead of named; the next step is never cut off.
+ *
+ * The text is stored in @why, and the function returns a pointer to it so that the result can be
+ * passed directly to printf(). Call the function before the callback returns.
+ */
+REDLOCK_API const char *redlock_report_text(const struct redlock_report *report, int status,
+					    struct redlock_error *why);
+
+/** Returns the name of @vote, such as "granted". The string is static and never NULL. */
+REDLOCK_API const char *redlock_vote_name(enum redlock_vote vote);
+
+/**
+ * Returns the name of a way of waiting, such as "line" for the queue. The string is static and
+ * never NULL.
+ */
+REDLOCK_API const char *redlock_way_name(enum redlock_way way);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

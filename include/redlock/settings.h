@@ -1,0 +1,167 @@
+/* settings.h - node URLs, and the settings of this machine. Included by redlock.h. */
+#ifndef REDLOCK_SETTINGS_H
+#define REDLOCK_SETTINGS_H
+
+#include <redlock/options.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- redlock_settings(3): node URLs, and the settings of this machine ------------------------ */
+
+/* A URL has one of the following forms:
+ *
+ *   redis://[user[:password]@]host[:port][/db]
+ *                        A TCP connection. Enclose IPv6 addresses in brackets, and percent-encode
+ *                        reserved characters. The scheme valkey:// is a synonym.
+ *   rediss://...         The same, but with TLS 1.2 or later, or the version that the machine's
+ *                        policy requires. The server's certificate must be valid and must match the
+ *                        host. The scheme valkeys:// is a synonym.
+ *   unix:///path[?db=n]  A Unix domain socket.
+ *   redis+sentinel://[user:password@]host[:port],host,host/name[/db]
+ *                        The master that these Sentinels know by this name. List at least three,
+ *                        each by its own address; the default port is 26379. The user and password
+ *                        are the master's. If the Sentinels have their own, append
+ *                        ?sentinel_password=password, and &sentinel_username=user for an ACL user.
+ *   redis+cluster://[user:password@]host[:port][,host...][?voters=3]
+ *                        The Redis Cluster of these servers. All locks are in one slot. With
+ *                        voters=3, a lock needs two of three slots; the URL must then stand alone
+ *                        in its list, and the key format must not have a hash tag.
+ *
+ * The last two forms name a group of at most 64 Sentinels or Cluster servers, whose failovers the
+ * client follows. For TLS, write rediss+sentinel:// or rediss+cluster://. A group's URL is one
+ * element of @urls, and counts as one node, or as three with voters=3. A list must not contain a
+ * group twice, or beside one of its members. See docs/deployments.md.
+ *
+ * To specify an old and a new list of nodes, separate them with the element "|". A lock then needs
+ * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers
+ * in docs/operations.md.
+ *
+ * The library resolves host names on its own threads, using at most one thread per node. A DNS
+ * lookup that hangs therefore delays only the node concerned. */
+
+/* The maximum number of nodes per client. */
+#define REDLOCK_NODES_MAX 32
+
+/* The settings of this machine, as returned by redlock_settings_read(). Later versions of the
+ * library may add members at the end. */
+struct redlock_settings {
+	/* The number of elements in @urls, including any "|" between two lists of nodes. */
+	size_t url_count;
+	/* The URL of each node. The URLs may contain passwords. */
+	const char *const *urls;
+	/* The default options, overridden by those in the settings file. You may change the
+	 * members. Pass this pointer itself to redlock_client_new(), because a copy of the
+	 * structure may be too short. */
+	struct redlock_options *options;
+	/* The path of the settings file, or NULL if there is none. */
+	const char *file;
+	/* The source of the URLs, which is either that path or "REDLOCK_NODES". */
+	const char *nodes_from;
+	/* The line number of each element of @urls, including any "|", or 0 if the element did not
+	 * come from a file. */
+	const unsigned *lines;
+	/* True if the file contains unseen-failovers = accept, in which case there is no need to
+	 * warn about nodes whose failovers may go unnoticed. */
+	bool accepts_unseen_failovers;
+	/* True if the file contains a password and is readable by all users of the machine. */
+	bool exposed;
+	/* A one-line warning for the program's log, or NULL. It lists the environment variables,
+	 * such as REDLOCK_KEY_FORMAT, that are named like a setting and have a different value. The
+	 * library ignores such variables. */
+	const char *warning;
+};
+
+/**
+ * Reads the settings of this machine.
+ *
+ * redlock_client_new() reads the same settings when it is given no nodes, so you need this function
+ * only to examine or modify them first.
+ *
+ * The settings are read from /etc/redlock.conf, or from the file named by the environment variable
+ * REDLOCK_CONFIG; see redlock.conf(5). If the environment variable REDLOCK_NODES contains a list of
+ * URLs, that list replaces the nodes in the file, while the file's other settings still apply.
+ * Programs that run with another user's privileges, such as set-user-ID programs, ignore both
+ * variables.
+ *
+ * On success, the function returns 0 and stores the settings in *@settings. The caller must free
+ * them with redlock_settings_free(). On failure, it stores an explanation with the file name and
+ * line number in @error, unless that is NULL, and returns one of the following errors:
+ *
+ *   REDLOCK_EINVAL  The file cannot be read or contains an invalid line, or neither the file nor
+ *                   the variable specifies a node. Invalid lines are never skipped.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
+ */
+#define redlock_settings_read(settings, error)                                                     \
+	redlock_settings_read_sized((settings), sizeof(struct redlock_options), (error))
+REDLOCK_API int redlock_settings_read_sized(struct redlock_settings **settings, size_t options_size,
+					    struct redlock_error *error);
+
+/**
+ * Frees the settings, after overwriting any passwords in them. If @settings is NULL, the function
+ * does nothing.
+ */
+REDLOCK_API void redlock_settings_free(struct redlock_settings *settings);
+
+/* A list of node URLs that can be passed to redlock_client_new() or redlock_blocking_open(). If
+ * there is an old and a new list, the element "|" separates them. */
+struct redlock_nodes {
+	/* The number of elements in @urls, including any "|". */
+	size_t count;
+	/* The URL of each node. The URLs may contain passwords. */
+	const char *const *urls;
+};
+
+/**
+ * Reads a list of node URLs from a file or from the environment.
+ *
+ * The function reads the file @path or, if @path is NULL, the environment variable REDLOCK_NODES. A
+ * program that should use the same nodes as all other programs on the machine is better served by
+ * redlock_settings_read(), which also provides the key format and the maximum TTL.
+ *
+ * The URLs are separated by commas, spaces, quotes or newlines, or are given as a JSON array. A "#"
+ * starts a comment that extends to the end of the line. The list may begin with REDLOCK_NODES=, as
+ * in the output of "redlock cluster start". Any other text is an error, because a client must never
+ * omit a node that other clients use. In this respect the function is stricter than the redlock
+ * command, which skips other variables in an environment file and other members of a JSON object.
+ *
+ * The commas between the hosts of a Sentinel or Cluster URL belong to that URL, and must not be
+ * followed by a space or a newline.
+ *
+ * An old and a new list are separated by "|". The separator becomes an element of the array and is
+ * included in @nodes->count, but it does not count toward REDLOCK_NODES_MAX, so the array can be
+ * one element longer than that limit.
+ *
+ * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
+ * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
+ * of the following errors:
+ *
+ *   REDLOCK_EINVAL  The variable is not set, the file cannot be read, the text is not a list of
+ *                   URLs, or the list has more than REDLOCK_NODES_MAX nodes.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
+ */
+REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *path,
+				   struct redlock_error *error);
+
+/**
+ * Parses a list of node URLs from a string.
+ *
+ * @text has the same format as REDLOCK_NODES, for example "redis://a,redis://b". See
+ * redlock_nodes_read() for the details.
+ *
+ * On success, the function returns 0 and stores the list in *@nodes. The caller must free the list
+ * with free(). On failure, it stores an explanation in @error, unless that is NULL, and returns one
+ * of the following errors:
+ *
+ *   REDLOCK_EINVAL  @text is NULL or is not a list of URLs, or the list has more than
+ *                   REDLOCK_NODES_MAX nodes.
+ *   REDLOCK_ENOMEM  Memory could not be allocated.
+ */
+REDLOCK_API int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text,
+				    struct redlock_error *error);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
