@@ -15,6 +15,8 @@ test('documents', python, suite: 'docs', priority: 2,
 if have_cli
   test('shell examples', python, suite: 'docs', env: python_env,
     args: [files('check_shell_examples.py'), root, redlock_tool])
+  test('first servers', python, suite: 'docs', env: python_env, timeout: 120,
+    args: [files('check_first_servers.py'), root, redlock_tool])
   test('sql', python, suite: 'docs', env: python_env,
     args: [files('check_sql.py'), root, redlock_tool])
   test('server setup', python, suite: 'docs', env: python_env,
