@@ -4,6 +4,7 @@
  * by that token. Closing the client releases whatever any attempt may have set. So nothing is
  * closed once lock has printed the token, or after extend; on every other path the client is
  * closed. */
+#include "../lib/text/status.h"
 #include "args/args.h"
 #include "common/explain.h"
 #include "common/outcome.h"
@@ -130,7 +131,7 @@ static int hand_over(struct acquisition *acquisition)
 	const char *token = redlock_lock_token(acquisition->lock, NULL);
 	if (token == NULL) {
 		outcome_set(&acquisition->outcome, REDLOCK_EEXPIRED, NULL);
-		print_failure(acquisition, CODE_NO_QUORUM, redlock_strerror(REDLOCK_EEXPIRED));
+		print_failure(acquisition, CODE_NO_QUORUM, rlk_lease_strerror(REDLOCK_EEXPIRED));
 		return CODE_NO_QUORUM;
 	}
 	if (!print_lease(acquisition, token)) {

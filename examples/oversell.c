@@ -94,6 +94,7 @@ static int sell_under_lock(redisContext *shop, char **nodes, int count)
 
 	redlock_lock_options_init(&options);
 	options.ttl_ms = TTL_MS;
+	options.error = &error;
 	if (redlock_blocking_open(&client, (const char *const *)nodes, (size_t)count, NULL,
 				  &error) != 0 ||
 	    redlock_mutex_new(&mutex, client, "shop", REDLOCK_TEXT, &options) != 0) {

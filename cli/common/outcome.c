@@ -1,6 +1,7 @@
 /* outcome.c - how an operation on a lock ended, kept after its callback. */
 #include "outcome.h"
 
+#include "../../lib/text/status.h"
 #include "../../lib/text/unreachable.h"
 #include "../output/output.h"
 #include "../tool.h"
@@ -117,7 +118,7 @@ static void list_votes(const struct outcome *outcome, char *text, size_t size)
 void outcome_describe(const struct outcome *outcome, char *text, size_t size)
 {
 	char list[200];
-	const char *what = redlock_strerror(outcome->status);
+	const char *what = rlk_lease_strerror(outcome->status);
 	switch (outcome->status) {
 	case REDLOCK_EHELD:
 	case REDLOCK_ETIMEDOUT:
@@ -130,6 +131,11 @@ void outcome_describe(const struct outcome *outcome, char *text, size_t size)
 	case REDLOCK_EEXPIRED:
 	case REDLOCK_EUNSUPPORTED:
 		list_votes(outcome, list, sizeof list);
+		if (voted(outcome, REDLOCK_VOTE_WITHHELD) !=
+		    0) { /* Early votes may need all nodes. */
+			snprintf(text, size, "%s (%s)", what, list);
+			break;
+		}
 		snprintf(text, size, list[0] != '\0' ? "%s (%s; %s needed)" : "%s", what, list,
 			 majority_format_needed(&outcome->majority).text);
 		break;

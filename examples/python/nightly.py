@@ -20,8 +20,8 @@ async def job(steps):
 
 
 async def main(steps):
-    async with redlock.asyncio.Client(ttl=2) as client:
-        async with client.lock("nightly-report", wait=5, renew=True) as lock:
+    async with redlock.asyncio.Client() as client:
+        async with client.lock("nightly-report", ttl=2, wait=5, renew=True) as lock:
             await lock.while_held(job(steps))
 
 

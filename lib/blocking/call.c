@@ -94,6 +94,12 @@ static void wait_for(struct redlock_blocking *client, struct rlk_call *call)
 	pthread_cond_destroy(&over);
 }
 
+const char *rlk_call_strerror(int status)
+{
+	return status == REDLOCK_EBUSY ? "not allowed in a callback, which must not block"
+				       : redlock_strerror(status);
+}
+
 int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)(struct rlk_call *))
 {
 	bool waits;

@@ -52,6 +52,8 @@ struct redlock_blocking {
  * called. */
 int rlk_call(struct redlock_blocking *client, struct rlk_call *call,
 	     void (*run)(struct rlk_call *));
+/* Like redlock_strerror(), for a status that rlk_call() has returned without calling @run. */
+const char *rlk_call_strerror(int status);
 /* Like rlk_call(), but without waiting, so callbacks may use it. The caller must keep the client
  * until @on_done. That runs on the client's thread, with the status REDLOCK_ECLOSED if the client
  * was closed before @run. It never runs if this function returns REDLOCK_ECLOSED or

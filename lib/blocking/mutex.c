@@ -54,14 +54,13 @@ static int seal_token(struct redlock_mutex *mutex)
 	return state;
 }
 
-/* Write an error message that names the lock. @client is NULL on other threads. */
-static void explain(const struct redlock_mutex *mutex, const struct redlock_client *client,
-		    struct redlock_error *error, int status, const struct redlock_report *report)
+/* Write @text to the operation's error, after the name of the lock. */
+static void set_text(const struct rlk_operation *operation, int status, const char *text)
 {
 	size_t len = 0;
-	const char *resource = redlock_mutex_resource(mutex, &len);
+	const char *resource = redlock_mutex_resource(operation->mutex, &len);
 
-	rlk_explain(error, client, resource, len, status, report);
+	rlk_explain_as(operation->error, resource, len, status, text);
 }
 
 /* Write the result of an operation to its error. */
@@ -69,8 +68,11 @@ static void set_error(const struct rlk_operation *operation, int status,
 		      const struct redlock_report *report)
 {
 	if (status != 0) {
-		explain(operation->mutex, rlk_blocking_client(operation->call.client),
-			operation->error, status, report);
+		size_t len = 0;
+		const char *resource = redlock_mutex_resource(operation->mutex, &len);
+
+		rlk_explain(operation->error, rlk_blocking_client(operation->call.client), resource,
+			    len, status, report);
 	} else {
 		rlk_error_of_status(operation->error, 0);
 	}
@@ -116,6 +118,9 @@ static void set_error_or_loss(const struct rlk_operation *operation, int status)
 
 	if (status == mutex->loss && mutex->loss_text != NULL) {
 		rlk_error(operation->error, status, "%s", mutex->loss_text);
+	} else if (status == REDLOCK_EEXPIRED && mutex->loss == 0) {
+		set_text(operation, status,
+			 "not held: it was never acquired, or was already released");
 	} else {
 		set_error(operation, status, NULL);
 	}
@@ -173,6 +178,9 @@ static void run_acquire(struct rlk_call *call)
 		rlk_mutex_forget_lease(mutex);
 		atomic_store(&mutex->fence, 0); /* It was another lease's. */
 		atomic_store(&mutex->token_state, RLK_TOKEN_SEALED);
+	} else if (status == REDLOCK_EBUSY && redlock_lock_held(mutex->lock)) {
+		set_text(operation, status, "already held by this mutex, which is not recursive");
+		rlk_call_done(call, status);
 	} else {
 		fail(operation, status, false);
 	}
@@ -294,7 +302,7 @@ static int carry_out(struct redlock_mutex *mutex, struct rlk_operation *operatio
 	status = rlk_call(mutex->client, &operation->call, run);
 	/* An error without a text of its own gets that of its status. */
 	if (operation->error != NULL && operation->error->status != status) {
-		explain(mutex, NULL, operation->error, status, NULL);
+		set_text(operation, status, rlk_call_strerror(status));
 	}
 	return status;
 }

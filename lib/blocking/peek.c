@@ -60,8 +60,8 @@ int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resour
 	bool names_lock = status != 0 && question.resource_len > 0;
 
 	if (status != REDLOCK_ENOQUORUM) {
-		rlk_explain(error, NULL, names_lock ? resource : NULL, question.resource_len,
-			    status, NULL);
+		rlk_explain_as(error, names_lock ? resource : NULL, question.resource_len, status,
+			       rlk_call_strerror(status));
 	}
 	return status;
 }

@@ -89,7 +89,7 @@ static void finish(struct change *change, int status)
 	struct redlock_error *error = change->error;
 
 	if (error != NULL && error->status != status) { /* It has no words of its own. */
-		rlk_error_of_status(error, status);
+		rlk_error(error, status, "%s", rlk_call_strerror(status));
 	}
 	redlock_settings_free(change->settings);
 }

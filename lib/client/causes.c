@@ -107,6 +107,9 @@ static bool write_cause(const struct rlk_causes *causes, const struct rlk_cause 
 	bool has_error = cause->error[0] != '\0', fits = true;
 	unsigned i, named = 0;
 
+	if (is_guard(cause) && rlk_count(cause->nodes) > 2) {
+		addresses_max = 1; /* There is nothing to fix on any of them. */
+	}
 	for (i = 0; i < causes->node_count && named < addresses_max; i++) {
 		if ((cause->nodes >> i & 1) != 0) {
 			fits &= rlk_append(text, size, "%s%s", named++ == 0 ? "; " : between,

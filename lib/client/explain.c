@@ -15,6 +15,7 @@
 #include "../text/append.h"
 #include "../text/escape.h"
 #include "../text/next_step.h"
+#include "../text/status.h"
 #include "causes.h"
 #include "client.h"
 #include "drain.h"
@@ -79,6 +80,23 @@ static struct redlock_client *client_of(const struct redlock_report *report)
 		       : NULL;
 }
 
+static enum redlock_node_error code_of(const struct redlock_report *report, size_t node)
+{
+	const struct redlock_client *client = client_of(report);
+
+	return client != NULL ? client->report.codes[node]
+			      : rlk_error_code_from_text(report->nodes[node].error);
+}
+
+/* Do keys without a TTL keep the lock from ever reaching a quorum? */
+static bool never_expires(int status, const struct redlock_report *report)
+{
+	const struct redlock_client *client = client_of(report);
+
+	return (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT) && client != NULL &&
+	       !rlk_lists_agree(&client->cluster.lists, ~client->report.no_expiry);
+}
+
 /* RLK_RISK_NONE unless the outcome is that a lease is at risk or over. */
 static enum rlk_risk risk_of(int status, const struct redlock_report *report)
 {
@@ -124,13 +142,17 @@ static const struct {
 /* ---- What happened --------------------------------------------------------------------------- */
 
 /* With two lists, many nodes may agree, and yet too few of one list. With early votes, the failure
- * of a minority is enough. */
+ * of a minority is enough. A count would mislead while nodes are up but do not vote yet. */
 static void add_quorum(struct redlock_error *error, const struct redlock_report *report)
 {
 	const struct redlock_list *lists = report->lists;
-	bool is_missed = error->status == REDLOCK_ENOQUORUM, needs_all = false;
+	bool is_missed = error->status == REDLOCK_ENOQUORUM, needs_all = false, is_delayed = false;
 	size_t i;
 
+	for (i = 0; i < report->node_count; i++) {
+		is_delayed |= report->nodes[i].vote == REDLOCK_VOTE_WITHHELD;
+		needs_all |= code_of(report, i) == REDLOCK_NODE_ERROR_GUARD_PARTIAL;
+	}
 	for (i = 0; i < report->list_count; i++) {
 		needs_all |= lists[i].quorum > rlk_quorum((unsigned)lists[i].node_count);
 	}
@@ -141,7 +163,7 @@ static void add_quorum(struct redlock_error *error, const struct redlock_report 
 	}
 	if (needs_all) {
 		APPEND(error, " (all nodes are needed until the restart guard is over)");
-	} else if (is_missed && report->list_count == 1 && lists[0].node_count > 1) {
+	} else if (is_missed && !is_delayed && report->list_count == 1 && lists[0].node_count > 1) {
 		APPEND(error, " (%zu of %zu needed)", lists[0].quorum, lists[0].node_count);
 	}
 }
@@ -155,7 +177,7 @@ static void add_event(struct redlock_error *error, const struct redlock_client *
 		APPEND(error, "%s", redlock_strerror(REDLOCK_ELOST));
 	} else if (risk != RLK_RISK_NONE) {
 		APPEND(error, "%s, because %s",
-		       status == 0 ? "the lease expires soon" : redlock_strerror(status),
+		       status == 0 ? "the lease expires soon" : rlk_lease_strerror(status),
 		       risks[risk].because);
 	} else if (status == 0 && report != NULL && report->validity_ms > 0) {
 		APPEND(error, "held for %" PRIu64 " ms", report->validity_ms);
@@ -165,6 +187,9 @@ static void add_event(struct redlock_error *error, const struct redlock_client *
 		       "another owner may have held the lock, but too few nodes could confirm it");
 	} else {
 		APPEND(error, "%s", rlk_drain_strerror(client, status));
+	}
+	if (never_expires(status, report)) {
+		APPEND(error, ", and its key never expires");
 	}
 }
 
@@ -180,16 +205,13 @@ static bool lacks_votes(int status, enum rlk_risk risk)
  * not wait for the rest. */
 static void find_causes(struct rlk_causes *causes, const struct redlock_report *report)
 {
-	const struct redlock_client *client = client_of(report);
 	size_t i;
 
 	for (i = 0; i < report->node_count; i++) {
 		const struct redlock_node_report *node = &report->nodes[i];
 
 		if (node->vote != REDLOCK_VOTE_GRANTED && node->vote != REDLOCK_VOTE_NONE) {
-			rlk_causes_add(causes, node,
-				       client != NULL ? client->report.codes[i]
-						      : rlk_error_code_from_text(node->error));
+			rlk_causes_add(causes, node, code_of(report, i));
 		}
 	}
 }
@@ -284,6 +306,9 @@ void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report 
 			find_pending(&causes, client, report);
 		}
 		step = rlk_causes_choose_step(&causes);
+	} else if (never_expires(error->status, report)) {
+		step = "use another name or key format if the key holds other data, or delete it "
+		       "if it is an abandoned lock";
 	}
 	if (step != NULL) {
 		finish(error, &causes, ". Next: ", step, strlen(step));
@@ -294,6 +319,20 @@ void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report 
 
 /* ---- The whole message ----------------------------------------------------------------------- */
 
+void rlk_explain_as(struct redlock_error *error, const char *resource, size_t resource_len,
+		    int status, const char *text)
+{
+	if (error == NULL) {
+		return;
+	}
+	error->status = status;
+	error->text[0] = '\0';
+	if (resource != NULL) {
+		name(error, resource, resource_len);
+	}
+	APPEND(error, "%s", text);
+}
+
 int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
 		const char *resource, size_t resource_len, int status,
 		const struct redlock_report *report)
@@ -303,11 +342,7 @@ int rlk_explain(struct redlock_error *error, const struct redlock_client *client
 	if (error == NULL) {
 		return status;
 	}
-	error->status = status;
-	error->text[0] = '\0';
-	if (resource != NULL) {
-		name(error, resource, resource_len);
-	}
+	rlk_explain_as(error, resource, resource_len, status, "");
 	add_event(error, client, report, risk);
 	if (has_nodes(report) && lacks_votes(status, risk)) {
 		add_quorum(error, report);

@@ -5,9 +5,12 @@
 #include <redlock/redlock.h>
 
 /* Write the whole message to @error. It names the lock unless @resource is NULL. @client is NULL if
- * it is unknown, or if this is not its thread. Returns @status. */
+ * it is unknown. Returns @status. */
 int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
 		const char *resource, size_t len, int status, const struct redlock_report *report);
+/* The same, with @text in place of what a report would show. */
+void rlk_explain_as(struct redlock_error *error, const char *resource, size_t len, int status,
+		    const char *text);
 /* Append the nodes and the next step to a text that says what happened. Both may be NULL. */
 void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report);
 

@@ -19,6 +19,7 @@ struct rlk_report_buffer {
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The sets of nodes that lists was computed for. */
 	uint32_t ttl_ms;		    /* Of the lock, if the report is about one; else 0. */
+	uint32_t no_expiry;		    /* Of the last report on a lock: see struct rlk_name. */
 	enum rlk_risk risk; /* Set during a callback about a lease that is at risk or over. */
 };
 

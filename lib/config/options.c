@@ -238,6 +238,10 @@ static const char *find_bad_of_lock(const struct redlock_lock_options *options)
 	return NULL;
 }
 
+/* A size of 0 comes from an initializer such as {.ttl_ms = 5000, .error = &error}. Such options are
+ * refused, but the program must learn why. */
+#define ERROR_OF(given, imported) ((given)->size == 0 ? (given)->error : (imported)->error)
+
 int rlk_lock_options_import(struct redlock_lock_options *options,
 			    const struct redlock_lock_options *given)
 {
@@ -245,6 +249,7 @@ int rlk_lock_options_import(struct redlock_lock_options *options,
 
 	memset(options, 0, sizeof *options);
 	if (given != NULL && !import(options, sizeof *options, given, given->size)) {
+		options->error = ERROR_OF(given, options);
 		bad = "options: not set up by redlock_lock_options_init(), or for a newer library";
 	} else {
 		bad = find_bad_of_lock(options);
@@ -257,7 +262,7 @@ int rlk_semaphore_options_import(struct redlock_semaphore_options *options,
 {
 	memset(options, 0, sizeof *options);
 	if (given != NULL && !import(options, sizeof *options, given, given->size)) {
-		return rlk_error(options->error, REDLOCK_EINVAL,
+		return rlk_error(ERROR_OF(given, options), REDLOCK_EINVAL,
 				 "options: not set up by redlock_semaphore_options_init(), or for "
 				 "a newer library");
 	}

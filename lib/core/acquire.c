@@ -113,7 +113,7 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 		break;
 	case RLK_NO:
 		lock->acquiring.refusers |= UINT32_C(1) << node;
-		rlk_votes_note_remaining(lock, node, answer->remaining_ms);
+		rlk_votes_note_expiry(lock, node, answer);
 		if (rlk_node_queue_may_notify_yet(lock, node)) {
 			break;
 		}

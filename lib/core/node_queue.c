@@ -544,7 +544,7 @@ struct rlk_step rlk_node_queue_heard(struct rlk_lock *lock, unsigned node,
 		step = confirm_or_recheck(lock);
 		break;
 	case RLK_NO:
-		rlk_votes_note_remaining(lock, node, answer->remaining_ms);
+		rlk_votes_note_expiry(lock, node, answer);
 		note->rank = (uint16_t)(answer->rank > UINT16_MAX ? UINT16_MAX : answer->rank);
 		note->foreign = answer->foreign;
 		rlk_votes_note(lock, node, RLK_VOTE_NO, REDLOCK_VOTE_HELD, request);

@@ -237,10 +237,11 @@ static void heard_remaining(void *owner, unsigned node, const struct rlk_request
 	uint64_t free_us, now_us;
 
 	(void)request;
-	if (lock->state != RLK_PAUSING || answer->kind != RLK_VALUE || answer->remaining_ms < 0) {
+	if (lock->state != RLK_PAUSING || answer->kind != RLK_VALUE ||
+	    (answer->remaining_ms < 0 && !answer->no_expiry)) {
 		return;
 	}
-	rlk_votes_note_remaining(lock, node, answer->remaining_ms);
+	rlk_votes_note_expiry(lock, node, answer);
 	free_us = rlk_votes_free_again_us(lock);
 	now_us = rlk_now(lock->cluster);
 	if (free_us != RLK_NEVER && rlk_later(now_us, free_us) < lock->alarm.at_us) {

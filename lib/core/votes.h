@@ -27,6 +27,8 @@ void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answe
 			    const struct rlk_request *request);
 /* Note how long the node's key lives, or how long the node does not vote. */
 void rlk_votes_note_remaining(struct rlk_lock *lock, unsigned node, int64_t remaining_ms);
+/* The same, from the node's answer about another owner's key. */
+void rlk_votes_note_expiry(struct rlk_lock *lock, unsigned node, const struct rlk_answer *answer);
 /* A node says in the round under way that the key is ours. If that is a vote for the lease, note
  * how long the key lives; returns whether it is. */
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node);

@@ -86,6 +86,7 @@ static void decode_fenced(enum rlk_op op, const redisReply *reply, struct rlk_an
 	case 0:
 		answer->kind = RLK_NO;
 		answer->remaining_ms = is_number ? (int64_t)number : -1;
+		answer->no_expiry = is_text(reply->element[1], "-1");
 		break;
 	case -1:
 		answer->kind = RLK_FENCE_LOW;
@@ -122,6 +123,7 @@ static void decode_integer(enum rlk_op op, const redisReply *reply, struct rlk_a
 		answer->kind = RLK_VALUE;
 		/* -2: no key; -1: a key without an end. */
 		answer->remaining_ms = reply->integer == -2 ? 0 : milliseconds(reply->integer);
+		answer->no_expiry = reply->integer == -1;
 	} else if (reply->integer == 1) {
 		answer->kind = RLK_YES;
 	} else if (reply->integer == 2 && op == RLK_OP_RELEASE) {
@@ -198,18 +200,20 @@ static bool next_number(const char **text, const char *end, int64_t *number)
 	return true;
 }
 
-/* 'ms rank foreign': ms is below 0 for a key without an end, foreign is 0 or 1. */
+/* 'ms rank foreign': ms is -1 for a key without a TTL and -2 if it is unknown, foreign is 0 or 1.
+ */
 static bool read_place(const char *text, const char *end, struct rlk_answer *answer)
 {
-	bool endless = text < end && *text == '-';
+	bool negative = text < end && *text == '-';
 	int64_t left, rank;
 
-	text += endless;
+	text += negative;
 	if (!next_number(&text, end, &left) || !next_number(&text, end, &rank) || end - text != 1 ||
 	    (*text != '0' && *text != '1')) {
 		return false;
 	}
-	answer->remaining_ms = endless ? -1 : left;
+	answer->remaining_ms = negative ? -1 : left;
+	answer->no_expiry = negative && left == 1;
 	answer->rank = (uint32_t)(rank > UINT32_MAX ? UINT32_MAX : rank);
 	answer->foreign = *text == '1';
 	return true;

@@ -9,15 +9,11 @@
 	"docs/deployments.md"
 #define USE_MASTER "list its master instead, or use a redis+sentinel:// or redis+cluster:// URL"
 
-/* The restart guard. A max-ttl of 10 s is the shortest that allows the default TTL. */
-#define ONCE                                                                                       \
-	"wait for the startup delay. This happens once after a server starts or is first used, "   \
-	"because "
-#define SHORTEN ". For throw-away servers, set a short max-ttl, such as 10 s, in all clients"
-#define ADMIT                                                                                      \
-	". If no lock was ever acquired with this list of nodes, 'redlock admit' with the same "   \
-	"options (in C, REDLOCK_GUARD_NEW) ends the wait"
-#define MAY_HAVE_LOST "clients cannot rule out that it has lost locks"
+/* Recommend only the command, which runs once. An option would stay in the program, and skip the
+ * restart guard after a real loss of data too. */
+#define WAIT "wait for the startup delay"
+#define WAIT_OR_ADMIT                                                                              \
+	WAIT ", or run 'redlock admit' if no lock was ever acquired with this list of nodes"
 
 static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_REFUSED] =
@@ -93,16 +89,11 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_MOVED] = USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_WRONG_SHARD] = USE_CLUSTER,
 	[REDLOCK_NODE_ERROR_NO_HASH_TAG] = USE_CLUSTER,
-	[REDLOCK_NODE_ERROR_GUARD_NEW] = ONCE MAY_HAVE_LOST SHORTEN ADMIT,
-	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = ONCE
-	"a server that has just started looks like one that crashed and lost its locks" SHORTEN
-		ADMIT,
-	[REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID] = ONCE MAY_HAVE_LOST SHORTEN,
-	[REDLOCK_NODE_ERROR_GUARD_REMOTE] = ONCE
-	"a single remote server may have just replaced one that held locks" SHORTEN ADMIT,
-	[REDLOCK_NODE_ERROR_GUARD_PARTIAL] =
-		"make all nodes available, or " ONCE
-		"a majority alone cannot show that no locks were lost" SHORTEN,
+	[REDLOCK_NODE_ERROR_GUARD_NEW] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_RESTARTED] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_NO_RUN_ID] = WAIT,
+	[REDLOCK_NODE_ERROR_GUARD_REMOTE] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_GUARD_PARTIAL] = "make all nodes available, or " WAIT,
 	[REDLOCK_NODE_ERROR_SHORT_TTL] =
 		"use a longer TTL, which gives the servers more time to answer",
 	[REDLOCK_NODE_ERROR_UNCONFIRMED] =
@@ -118,10 +109,7 @@ static const char *const steps[] = {
 		"and &sentinel_username=USER for an ACL user",
 	[REDLOCK_NODE_ERROR_SLOT] = "wait for the failover or the migration to finish, or run "
 				    "'redis-cli --cluster check'",
-	[REDLOCK_NODE_ERROR_GUARD_TERM] =
-		"wait for the startup delay. This happens when a group is first used and after "
-		"each failover or restart, because a former master may have granted locks. To "
-		"shorten it, set a short max-ttl, such as 10 s, in all clients" ADMIT " within 3 s",
+	[REDLOCK_NODE_ERROR_GUARD_TERM] = WAIT_OR_ADMIT,
 };
 
 const char *rlk_next_step(enum redlock_node_error code)

@@ -11,4 +11,10 @@ int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 /* As rlk_error(), with the text of redlock_strerror(). */
 int rlk_error_of_status(struct redlock_error *error, int status);
 
+/* Like redlock_strerror(), for a lease that is known to have existed. */
+static inline const char *rlk_lease_strerror(int status)
+{
+	return status == REDLOCK_EEXPIRED ? "the lease ran out" : redlock_strerror(status);
+}
+
 #endif

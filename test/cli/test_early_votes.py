@@ -13,8 +13,7 @@ from processes import Program, Terminal, hold, redlock, start, take, until
 from servers import Server
 
 NewNodes = Callable[..., list[Server]]
-ONCE = "This happens once"
-REMEDY = "set a short max-ttl, such as 10 s, in all clients"
+WAIT = "wait for the startup delay"
 RECORD = "redlock:incarnation:ran"
 
 
@@ -36,7 +35,7 @@ def early(new_nodes: NewNodes) -> list[Server]:
 
 def assert_explained(text: str, why: str) -> None:
     assert re.search(r"votes in \d+ s", text)
-    assert text.count(ONCE) == 1 and why in text and REMEDY in text
+    assert text.count(WAIT) == 1 and why in text and "of 3 needed" not in text
 
 
 def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: NewNodes) -> None:
@@ -47,8 +46,8 @@ def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: New
     terminal = Terminal(os.environ["REDLOCK_TOOL"], "run", "--once", "1h", "job", "true")
     for tool in tools:
         until(lambda: tool.err.endswith("\n"))
-        assert_explained(tool.err, "looks like one that crashed")
-    terminal.expect(ONCE, REMEDY)
+        assert_explained(tool.err, "new or restarted node")
+    terminal.expect(WAIT, "'redlock admit'")
     os.kill(terminal.pid, signal.SIGTERM)
 
 
@@ -62,7 +61,7 @@ def test_servers_that_come_up_during_the_wait_are_explained(new_nodes: NewNodes)
     tool = start("run job true")
     until(lambda: "Connection refused" in tool.err)
     server.start()
-    until(lambda: ONCE in tool.err)
+    until(lambda: WAIT in tool.err)
 
 
 def test_a_single_remote_server_is_named_as_the_reason(new_nodes: NewNodes) -> None:
@@ -71,7 +70,7 @@ def test_a_single_remote_server_is_named_as_the_reason(new_nodes: NewNodes) -> N
     # This leads to the same server, but is no loopback address.
     result = redlock(f"run -n --node redis://0.0.0.0:{server.port} job true")
     assert result.code == 69
-    assert_explained(result.err, "a single remote server may have just replaced")
+    assert_explained(result.err, "a single remote server")
 
 
 def test_status_says_that_all_are_needed_and_for_how_long(early: list[Server]) -> None:

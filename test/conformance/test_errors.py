@@ -140,3 +140,33 @@ def test_a_missing_permission_is_named(start, urls, language):
     if language == "nodejs-worker":
         with pytest.raises(Failure, match="--allow-worker"):
             start(NODE_OPTIONS=allowed).open(urls)
+
+
+def text_of_a_wait(client, name, **options):
+    with fails("ETIMEDOUT", "EHELD") as caught:
+        client.acquire(name, wait=300, **options)
+    print(caught.value.text)
+    return caught.value.text
+
+
+@pytest.mark.parametrize("command", ["SET job data", "HSET job field data"])
+def test_a_wait_for_a_key_that_never_expires_says_so(connect, servers, command):
+    for server in servers:
+        server.ask(*command.split())
+    client, polling = connect(), connect(wait_in_pauses=True)
+    for waiter, name, options in [
+        (client, "job", {}), (client, "job", {"fence": True}), (client, "job", {"shared": True}),
+        (client, ["job", "other"], {}), (polling, "job", {}),
+    ]:
+        until(lambda: "its key never expires" in text_of_a_wait(waiter, name, **options))
+    for server in servers[1:]:  # One server cannot block the lock.
+        server.ask("EXPIRE", "job", 600)
+    assert "never expires" not in text_of_a_wait(client, "job")
+
+
+def test_a_released_lock_is_not_said_to_have_expired(client):
+    lock = client.acquire("job")
+    lock.release()
+    with fails("EEXPIRED") as caught:
+        lock.extend()
+    assert "released" in caught.value.text

@@ -49,7 +49,7 @@ needs = {
 foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
     'commands_vs_sim', 'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers',
     'early_votes', 'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
-    'groups', 'history_vs_sim', 'idle_connections', 'inspect',
+    'error_texts', 'groups', 'history_vs_sim', 'idle_connections', 'inspect',
     'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
     'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
     'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',

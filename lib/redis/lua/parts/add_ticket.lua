@@ -5,15 +5,17 @@
 --            life         the queue's pttl
 
 local owner = redis.pcall('GET', KEYS[1])
+local left = redis.call('PTTL', KEYS[1])
 
--- A key of another type is a foreign lock, whose queue the caller does not join.
-if type(owner) == 'table' then --\
-  return string.find(owner.err, 'WRONGTYPE', 1, true) and {0, '-1 0 1'} or owner --\
+-- A key of another type is a foreign lock, whose queue the caller does not join. Its pttl is
+-- reported as -1 if it never expires, and as -2 otherwise.
+if type(owner) == 'table' then
+  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end
+  return {0, left == -1 and '-1 0 1' or '-2 0 1'}
 end
 
 -- The queue outlives the lock, because waiting clients return when the lock must have expired. Its
 -- TTL is never shortened, because a client that joined earlier may have been given a later time.
-local left = redis.call('PTTL', KEYS[1])
 local life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])
 redis.call('PSETEX', KEYS[1] .. ':line:on', life, '')
 redis.call('ZADD', line, ARGV[2], ARGV[1])
