@@ -35,9 +35,6 @@ bool rlk_local_queue_join(struct rlk_lock *lock)
 {
 	struct rlk_name *name = lock->name;
 
-	if (name->keeper == NULL) {
-		name->no_expiry = 0;
-	}
 	if (lock->config.shared) {
 		return false;
 	}
