@@ -33,7 +33,8 @@ type Options struct {
 	// The restart guard, which determines when a new or restarted server can vote. Such a server may have lost
 	// locks that are still held. With "on", it votes after MaxTTL; see "The startup delay" in the package
 	// documentation. With "off", it votes immediately, as with NoRestartGuard. With "durable", it also votes
-	// immediately, on the assumption that the servers never lose data. Default "on".
+	// immediately, on the assumption that the servers never lose data, unless it has a Sentinel or Cluster URL.
+	// Default "on".
 	Guard string
 	// Format of a lock's key on the servers, such as "lock:%s". All clients must use the same format. Default "%s".
 	KeyFormat string
@@ -60,11 +61,13 @@ type Options struct {
 	DriftPPM int
 	// Percentage of the TTL that must remain for an acquire to succeed. Default 20.
 	MinValidityPercent int
-	// Minimum delay between attempts when the client polls instead of queueing. Default 5 ms.
+	// Initial backoff when the client polls instead of queueing. It doubles with each failure. The actual delays
+	// are random, and can be shorter. Default 5 ms.
 	RetryMin time.Duration
 	// Maximum delay between attempts when the client polls instead of queueing. Default 250 ms.
 	RetryMax time.Duration
-	// Minimum delay before reconnecting to a server. Default 50 ms.
+	// Initial backoff for reconnecting to a server. It doubles with each failure. The actual delays are random, and
+	// can be shorter. Default 50 ms.
 	ReconnectMin time.Duration
 	// Maximum delay before reconnecting to a server. Default 5 s.
 	ReconnectMax time.Duration

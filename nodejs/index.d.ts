@@ -161,7 +161,8 @@ export interface ClientOptions {
    *   when the first client connects. For tests on disposable servers, give all clients a short
    *   `maxTtl`.
    * - 'off': immediately, so two clients could hold the same lock.
-   * - 'durable': immediately, which is unsafe if a server ever restarts without its data.
+   * - 'durable': immediately, which is unsafe if a server ever restarts without its data. A
+   *   Sentinel or Cluster URL is still guarded.
    */
   guard?: 'on' | 'off' | 'durable';
   /**
@@ -201,11 +202,17 @@ export interface ClientOptions {
   driftPpm?: number;
   /** Percentage of the TTL that must remain for an acquire to succeed. Default 20. */
   minValidityPercent?: number;
-  /** Minimum delay between attempts when the client polls instead of queueing. Default 5. */
+  /**
+   * Initial backoff when the client polls instead of queueing. It doubles with each failure. The
+   * actual delays are random, and can be shorter. Default 5.
+   */
   retryMin?: number;
   /** Maximum delay between attempts when the client polls instead of queueing. Default 250. */
   retryMax?: number;
-  /** Minimum delay before reconnecting to a server. Default 50. */
+  /**
+   * Initial backoff for reconnecting to a server. It doubles with each failure. The actual delays
+   * are random, and can be shorter. Default 50.
+   */
   reconnectMin?: number;
   /** Maximum delay before reconnecting to a server. Default 5000. */
   reconnectMax?: number;

@@ -20,13 +20,15 @@
  *              that locked such a mutex must unlock it before exiting. If it does not, renewal
  *              stops, and on_lost is called with REDLOCK_EABANDONED when the lease expires.
  *   Callbacks  on_quorum, on_at_risk, on_lost and on_waiting run on the client's thread and must
- *              not block. They may call redlock_mutex_held(), redlock_mutex_validity_ms(),
- *              redlock_mutex_fence(), redlock_mutex_cancel(), redlock_mutex_free() and
- *              redlock_mutex_detach(). A function that would have to wait returns REDLOCK_EBUSY
- *              when it is called from a callback. Because the client's thread never holds a
- *              per_thread mutex, a callback of such a mutex should call redlock_lock_held() on the
- *              lock that it receives. redlock_lock_mutex() returns the mutex to which that lock
- *              belongs.
+ *              not block. In particular, a callback that takes one of the program's own mutexes
+ *              deadlocks if a thread holds that mutex while it calls a function such as
+ *              redlock_mutex_unlock(), which waits for the client's thread. Callbacks may call
+ *              redlock_mutex_held(), redlock_mutex_validity_ms(), redlock_mutex_fence(),
+ *              redlock_mutex_cancel(), redlock_mutex_free() and redlock_mutex_detach(). A function
+ *              that would have to wait returns REDLOCK_EBUSY when it is called from a callback.
+ *              Because the client's thread never holds a per_thread mutex, a callback of such a
+ *              mutex should call redlock_lock_held() on the lock that it receives.
+ *              redlock_lock_mutex() returns the mutex to which that lock belongs.
  *   Fork       In a forked child, no mutex is held and functions return REDLOCK_EFORKED, so the
  *              child must open its own client. The parent's client is not affected.
  *   Signals    The client's thread receives no signals. Neither a signal nor pthread_cancel()
@@ -164,8 +166,9 @@ REDLOCK_API int redlock_mutex_lock(struct redlock_mutex *mutex, uint64_t wait_ms
 				   struct redlock_error *error);
 
 /**
- * Renews the lease for its full TTL. If too few nodes reply, the existing lease remains valid until
- * it expires.
+ * Renews the lease for its full TTL, but not beyond max_hold_ms. If too few nodes reply, the
+ * existing lease remains valid until it expires. With the token option, the mutex need not be held;
+ * see redlock_extend().
  *
  * Returns 0 on success, or one of these errors:
  *
@@ -181,7 +184,8 @@ REDLOCK_API int redlock_mutex_extend(struct redlock_mutex *mutex, struct redlock
 
 /**
  * Releases the lock, and waits until a quorum of nodes has replied. Afterwards the mutex is not
- * held, even if the call fails, unless the error is REDLOCK_EINVAL or REDLOCK_EBUSY.
+ * held, even if the call fails, unless the error is REDLOCK_EINVAL or REDLOCK_EBUSY. With the token
+ * option, the release is sent even if the mutex is not held.
  *
  * If the lease has expired or been lost, @error explains why, in the same words as
  * redlock_report_text() does in on_lost. This also applies to redlock_mutex_extend().
@@ -201,7 +205,8 @@ REDLOCK_API int redlock_mutex_unlock(struct redlock_mutex *mutex, struct redlock
 
 /**
  * Cancels a redlock_mutex_lock() or redlock_mutex_extend() that is in progress on another thread.
- * The canceled call returns REDLOCK_ECANCELED.
+ * The canceled call returns REDLOCK_ECANCELED. With per_thread, the calls of all threads are
+ * canceled.
  *
  * A call that has not started yet is not affected. If you cannot tell whether it has started, call
  * this function repeatedly, with short pauses, until the other thread returns. To cancel a
@@ -354,7 +359,7 @@ REDLOCK_API int redlock_blocking_set_nodes(struct redlock_blocking *client, cons
  *
  * Returns 0 and sets *@inspection on success, or one of these errors:
  *
- *   REDLOCK_EINVAL   @client or @inspection is NULL, or @resource is longer than 64 KiB.
+ *   REDLOCK_EINVAL   @client or @inspection is NULL, or @resource is empty or longer than 64 KiB.
  *   REDLOCK_ECLOSED  The client is closed.
  *   REDLOCK_EBUSY    The function was called from a callback.
  *   REDLOCK_EFORKED  The function was called in a forked child.
@@ -396,7 +401,7 @@ REDLOCK_API int redlock_blocking_peek_ex(struct redlock_blocking *client, const 
  *
  * Returns 0 on success, or one of these errors:
  *
- *   REDLOCK_EINVAL   An argument is NULL, or there is no such node.
+ *   REDLOCK_EINVAL   @client, @stats or @len is NULL, or there is no such node.
  *   REDLOCK_ECLOSED  The client is closed.
  *   REDLOCK_EBUSY    The function was called from a callback.
  *   REDLOCK_EFORKED  The function was called in a forked child.

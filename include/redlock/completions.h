@@ -15,7 +15,7 @@
  *            of clients can share a completion queue, and each operation on a mutex can use a
  *            different queue.
  *   Threads  Any thread may call any function at any time, even from a callback. None of these
- *            functions blocks or calls back into the program.
+ *            functions waits for the client's thread or calls back into the program.
  *   Fork     In a forked child, there are no results to collect and functions return
  *            REDLOCK_EFORKED, so the child must create its own completion queue.
  */
@@ -43,7 +43,8 @@ enum redlock_operation {
 	REDLOCK_UNTIL_AT_RISK = 3,
 	/* Completes when the lease is no longer held. The status is the one that on_lost would
 	 * receive (REDLOCK_EEXPIRED, REDLOCK_ELOST or REDLOCK_ECLOSED), or REDLOCK_ECANCELED if the
-	 * program released the lock or called redlock_mutex_leave(). */
+	 * program released the lock or called redlock_mutex_leave(). If there is no lease to watch,
+	 * it completes immediately with REDLOCK_EEXPIRED or REDLOCK_ELOST. */
 	REDLOCK_UNTIL_LOST = 4
 };
 

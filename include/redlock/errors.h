@@ -19,7 +19,8 @@ extern "C" {
  *                         may belong to a competing attempt that fails too. Try again later, or
  *                         use the option unless_held to leave work to another owner.
  *   REDLOCK_ETIMEDOUT     Another owner still held the lock when the wait timed out. If the lock
- *                         never becomes free, run "redlock status NAME" to see who holds it.
+ *                         never becomes free, run "redlock status NAME" to see who holds it. A
+ *                         drain or a change of nodes can also time out.
  *   REDLOCK_ENOQUORUM     Too few nodes can vote for this client. Other clients may still be able
  *                         to acquire the lock. Raise an alert, and run "redlock status" to find the
  *                         cause.
@@ -44,6 +45,7 @@ extern "C" {
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
  *                         node_may_change is combined with a caller-supplied token, a reader or
  *                         several resources. The error text explains what to install or change.
+ *                         redlock_leave() returns this code for a reader or a permit.
  *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation
  *                         failure.
  *   REDLOCK_EENTROPY      The system could not supply random bytes for an owner token. Fix the
@@ -62,7 +64,7 @@ extern "C" {
 
 /* These are the error codes, with their numeric values and the messages that redlock_strerror()
  * returns for them. The values never change. The description of each function lists the errors that
- * it can return. */
+ * it can return, but may omit REDLOCK_ETHREAD and REDLOCK_EFORKED. */
 #define REDLOCK_ERRORS(X)                                                                          \
 	X(EINVAL, -1, "invalid argument")                                                          \
 	X(ENOMEM, -2, "out of memory")                                                             \

@@ -16,9 +16,9 @@ extern "C" {
 
 /* The state of the connection to a node. */
 enum redlock_node_state {
-	/* The node is not connected. The client will retry after a delay. */
+	/* The node is not connected. It stays in this state while the client retries. */
 	REDLOCK_NODE_DOWN = 0,
-	/* The client is resolving the host name, connecting, or performing the handshake. */
+	/* The client is making its first connection, or replacing one that was working. */
 	REDLOCK_NODE_CONNECTING,
 	/* The node is connected, and votes if guard_ms is 0. */
 	REDLOCK_NODE_UP,
@@ -56,7 +56,8 @@ struct redlock_node_status {
 	const char *version;
 	/* The role that the server reports, such as "master" or "replica". */
 	const char *role;
-	/* The reason why the node cannot vote or did not report the owner, or an empty string. */
+	/* The reason why the node cannot vote or did not report the owner, or an empty string. The
+	 * restart guard is not an error; see guard_ms. */
 	const char *error;
 	/* The round-trip time of this inspection in microseconds, or 0 if the node did not
 	 * answer. */
@@ -64,7 +65,8 @@ struct redlock_node_status {
 	/* The time until the node can vote, whether early or after its restart guard, or 0 if it
 	 * does not have to wait. */
 	uint64_t guard_ms;
-	/* True if the node is known to write every change to disk. */
+	/* True if the node is known to write every change to disk and cannot fail over to a
+	 * replica, or if the client uses REDLOCK_GUARD_DURABLE. */
 	bool durable;
 	/* True if the next five members, from @held to in_line, are known. */
 	bool answered;
@@ -73,12 +75,12 @@ struct redlock_node_status {
 	/* The owner token that is stored in the key, or REDLOCK_OWNER_READERS. Keep the token
 	 * secret, because any client that knows it can release the lock. */
 	const void *owner;
-	/* The length of the owner token, in bytes. */
+	/* The length of the owner token, which is truncated to 256 bytes. */
 	size_t owner_len;
 	/* The time until the key expires, or -1 if it never does. */
 	int64_t remaining_ms;
 	/* The number of clients in the queue for the resource, up to 1000. It is -1 if the number
-	 * is unknown, or if no client has permission to queue. */
+	 * is unknown, or if this client lacks permission to queue. */
 	int32_t in_line;
 	/* The server's mode, which is "standalone", "cluster" or "sentinel". This member and the
 	 * following ones date from the client's most recent handshake with the node. */
@@ -148,7 +150,7 @@ struct redlock_inspection {
 	const struct redlock_node_status *nodes;
 	/* An array that indicates, for each node, whether it currently grants locks. Even a
 	 * connected node may refuse them, for example because it is new, its memory is full, or its
-	 * user lacks a permission. The node's error gives the reason. */
+	 * user lacks a permission. The node's error or guard_ms gives the reason. */
 	const bool *can_vote;
 	/* The number of nodes that can vote. This client cannot acquire a lock if the number is
 	 * less than the quorum or, with two lists of nodes, if either list lacks its own quorum. */
@@ -189,7 +191,7 @@ typedef void (*redlock_inspect_cb)(struct redlock_client *client, int status,
  * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
  * one of the following errors:
  *
- *   REDLOCK_EINVAL   @client or @cb is NULL, or @resource is longer than 64 KiB.
+ *   REDLOCK_EINVAL   @client or @cb is NULL, or @resource is empty or longer than 64 KiB.
  *   REDLOCK_ECLOSED  The client is closing. @cb can also receive this status.
  *   REDLOCK_ENOMEM   Memory could not be allocated.
  */
@@ -209,7 +211,7 @@ struct redlock_holder {
 	 * it can release the lock. A key that expires but is not a string, such as the lock of
 	 * Redisson, has no token and is reported as "redlock:other-type". */
 	char owner[REDLOCK_TOKEN_MAX + 1];
-	/* The length of the owner token before any truncation, in bytes. */
+	/* The length of the owner token before that truncation, but at most 256 bytes. */
 	size_t owner_len;
 };
 
@@ -347,7 +349,7 @@ struct redlock_clients {
 	/* The number of permits that are held. */
 	size_t permits;
 	/* The number of clients in the queue, up to 1000. Clients that wait by polling are not
-	 * counted. */
+	 * counted. For a semaphore, only the longest queue is counted and listed. */
 	size_t waiting;
 };
 
@@ -360,8 +362,8 @@ typedef void (*redlock_clients_cb)(struct redlock_client *client, int status,
  * Lists the clients that hold @resource, as a lock or a semaphore, and those that are waiting for
  * it.
  *
- * The query does not modify the nodes. It takes at most two node timeouts, plus one connect timeout
- * for nodes that are still connecting.
+ * The query does not modify the nodes. It takes up to two rounds, each of at most one node timeout,
+ * plus one connect timeout for nodes that are still connecting.
  *
  * An owner token identifies the client that generated it, and the names of that client's
  * connections contain its host, user, process and purpose. A client can therefore be identified as

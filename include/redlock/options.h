@@ -40,7 +40,7 @@ struct redlock_lock_options {
 	 * or just before on_lost if a renewal finds that the keys were deleted. It is skipped if
 	 * the lease has already expired, for example while the process was paused, so stop the work
 	 * in on_lost too. The status is always 0. In the report, validity_ms is the time that
-	 * remains, and @reason is the error code of the last renewal. redlock_report_text()
+	 * remains, and @reason is the error code of the last renewal, or 0. redlock_report_text()
 	 * explains why the lease is at risk. Default: NULL. */
 	redlock_lock_cb on_at_risk;
 	/* A callback that is called when the program loses a lease that it has not released. The
@@ -67,21 +67,22 @@ struct redlock_lock_options {
 	bool per_thread;
 	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
 	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
-	 * one of several machines should do. Allow a wait of several seconds, and treat every other
-	 * failure as an error. The wait continues while competing clients split the votes, and
-	 * while too few nodes can vote. It fails with REDLOCK_ENOQUORUM if another owner may have
-	 * held the lock in the meantime, because the work may already have been done. Readers do
-	 * not count as another owner, and for a lock on several resources only the first resource
-	 * is considered. Identifying the owner requires permission to run scripts on the nodes. If
-	 * the lock is refused and the owner cannot be read, it also fails with REDLOCK_ENOQUORUM,
-	 * and the report has the errors of the nodes. A client that is cut off from the nodes can
-	 * miss another owner's lease, so the winner should hold the lock for longer than the others
-	 * wait. Default: false. */
+	 * one of several machines should do. It has no effect without a wait, so allow several
+	 * seconds, and treat every other failure as an error. The wait continues while competing
+	 * clients split the votes, and while too few nodes can vote. It fails with
+	 * REDLOCK_ENOQUORUM if another owner may have held the lock in the meantime, because the
+	 * work may already have been done. Readers do not count as another owner, and for a lock on
+	 * several resources only the first resource is considered. Identifying the owner requires
+	 * permission to run scripts on the nodes. If the lock is refused and the owner cannot be
+	 * read, it also fails with REDLOCK_ENOQUORUM, and the report has the errors of the nodes. A
+	 * client that is cut off from the nodes can miss another owner's lease, so the winner
+	 * should hold the lock for longer than the others wait. Default: false. */
 	bool unless_held;
 	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
 	 * this for a lease that another process will take over. That process sets both this option
-	 * and @token, and so renews the lease with the same TTL. It falls back to ttl_ms if the
-	 * token contains no TTL, or one that exceeds max_ttl_ms. Default: false. */
+	 * and @token, and so renews the lease with the same TTL, rounded down to three significant
+	 * digits. It falls back to ttl_ms if the token contains no TTL, or one that exceeds
+	 * max_ttl_ms. Default: false. */
 	bool ttl_in_token;
 	/* The maximum time for which redlock_acquire() keeps waiting while too few nodes can vote.
 	 * After that, it fails with REDLOCK_ENOQUORUM, even if it would have waited longer for
@@ -114,7 +115,9 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * caller-supplied token, redlock_extend() and redlock_release() work even though the lease was not
  * acquired through this lock object. The first process passes on the result of redlock_lock_token()
  * and then calls redlock_leave(). Parties that must exclude each other must never use the same
- * token. Readers cannot have a caller-supplied token.
+ * token. A reader may have a token too, but cannot call redlock_leave(). Give each reader its own,
+ * because a second reader with the same token is refused, yet can extend or release the first one's
+ * lease.
  *
  * If you acquire with caller-supplied tokens, use a new one for each acquisition, because a delayed
  * release deletes any later lease that has the same token. Within one client, a reused token
@@ -125,10 +128,10 @@ REDLOCK_API void redlock_lock_options_init_sized(struct redlock_lock_options *op
  * follows another one immediately may fail with REDLOCK_ENOQUORUM.
  *
  * The @shared option makes the lock a reader, which requires permission to run scripts on every
- * node. Readers and writers wait in the same queue, so neither can starve the other. When the first
- * reader's turn comes, all waiting readers acquire the lock together. A reader cannot be
- * upgraded to a writer, and a program that requests the write lock while it holds the read lock
- * ends up waiting for itself.
+ * node. Readers and writers wait in the same queue, so neither can starve the other, except for
+ * locks that poll. When the first reader's turn comes, all waiting readers acquire the lock
+ * together. A reader cannot be upgraded to a writer, and a program that requests the write lock
+ * while it holds the read lock ends up waiting for itself.
  *
  * The @permits option makes the lock a permit of the semaphore @resource, whose name must be at
  * least 3 bytes shorter than 64 KiB. redlock_acquire() then acquires any free slot, in the way that
@@ -161,15 +164,16 @@ enum redlock_guard {
 	/* The node is guarded for max_ttl_ms after the first client connects to it, by which time
 	 * any lease that it lost has expired. There are two exceptions. First, a node that restarts
 	 * with all of its data, because it writes every change to disk (appendfsync always), votes
-	 * immediately. Second, a server that has already been running for max_ttl_ms and shows no
-	 * sign of data loss votes early, while it is still guarded. All nodes of the list must then
-	 * agree, even to renew a lease. A list with a single node has early votes only if the node
-	 * is on a loopback address or a Unix socket. */
+	 * immediately if the client can verify that. Second, a server that has already been running
+	 * for max_ttl_ms and shows no sign of data loss votes early, while it is still guarded. All
+	 * nodes of the list must then agree, even to renew a lease. A list with a single node has
+	 * early votes only if the node is on a loopback address or a Unix socket. Neither exception
+	 * applies to a Sentinel or Cluster URL, or with node_may_change. */
 	REDLOCK_GUARD_ON = 0,
 	/* All nodes vote immediately. This is unsafe unless the nodes never lose data. */
 	REDLOCK_GUARD_OFF = 1,
-	/* The program guarantees that the nodes never lose data, so all of them vote
-	 * immediately. */
+	/* The program guarantees that the nodes never lose data, so they vote immediately. A
+	 * Sentinel or Cluster URL is still guarded, because a failover can lose leases. */
 	REDLOCK_GUARD_DURABLE = 2,
 	/* Admits new nodes, as "redlock admit" does. Run that command instead, and never leave this
 	   mode in a program that acquires locks: if all nodes restart without their data, they look
@@ -211,7 +215,9 @@ enum redlock_mismatch {
 };
 
 /* The callback that receives one line of text for each decision that the client makes. The line has
- * no trailing newline, and never contains a password or an owner token.
+ * no trailing newline, and never contains a password or an owner token. The callback runs in the
+ * middle of the library's work, even inside redlock_client_new() and redlock_blocking_open(), so it
+ * must not start or cancel an operation, free a lock or close the client.
  *
  * Each warning also appears in the trace, as a line that begins with "warning: ". To receive only
  * the warnings, use redlock_warning_cb. */
@@ -281,8 +287,8 @@ struct redlock_credentials;
  * identifies the node in the same form as in reports, and is valid only during the call.
  *
  * The library calls this function at the start of every handshake, including after a reconnect, so
- * a password can be changed without creating a new client. While a lock is waiting in the queue,
- * the client has a second connection to each node, which performs its own handshake.
+ * a password can be changed without creating a new client. Once a lock has waited in the queue, the
+ * client keeps a second connection to each node, which performs its own handshake.
  *
  * The callback should call redlock_credentials_set() and return 0. If it returns 0 without that
  * call, the client connects without a password. If the credentials are temporarily unavailable, the
@@ -312,11 +318,13 @@ typedef void (*redlock_quorum_cb)(struct redlock_client *client, int status,
 struct redlock_options {
 	/* The size of the structure, which redlock_options_init() sets. Do not change it. */
 	size_t size;
-	/* The duration of a lease. Default: 10000. */
+	/* The duration of a lease, for locks that do not set their own. If the client reads the
+	 * settings file, the file overrides a value of 10000, which counts as not set. Therefore,
+	 * set the TTL on the lock if the program depends on it. Default: 10000. */
 	uint32_t ttl_ms;
-	/* The longest TTL that any client of these nodes uses. This is also how long the restart
-	 * guard keeps a node from voting after it starts; see enum redlock_guard. All clients must
-	 * use the same value, and ttl_ms must not exceed it. Default: 60000. */
+	/* The longest TTL that any client of these nodes uses, at most one day. This is also how
+	 * long the restart guard keeps a node from voting after it starts; see enum redlock_guard.
+	 * All clients must use the same value, and ttl_ms must not exceed it. Default: 60000. */
 	uint32_t max_ttl_ms;
 	/* The maximum clock drift, which is the difference between the rates of any two clocks, in
 	 * parts per million. Default: 10000 (1%). */
@@ -324,22 +332,25 @@ struct redlock_options {
 	/* The time within which a node must answer for its vote to count. It starts when the loop
 	 * writes the command, whereas the validity of a lease is counted from the call. While a new
 	 * client is making its first connections, connect_timeout_ms applies instead until a
-	 * majority of the nodes is connected. Default: 0, which selects one twentieth of ttl_ms,
-	 * but at least 50 and at most 500. */
+	 * majority of the nodes is connected. Default: 0, which selects one twentieth of the
+	 * client's ttl_ms, but at least 50 and at most 500. */
 	uint32_t node_timeout_ms;
 	/* The time limit for connecting to one address of a node, including the handshake. If an
 	 * address does not answer and the host name has further addresses, the client tries the
 	 * next one after a quarter of this time. Default: 2000. */
 	uint32_t connect_timeout_ms;
-	/* The percentage of the TTL that must remain for an acquire to succeed. Default: 20. */
+	/* The percentage of the TTL that must remain for an acquire to succeed. It does not apply
+	 * to a lock whose max_hold_ms is shorter than its TTL. Default: 20. */
 	uint32_t min_validity_percent;
-	/* The minimum delay between two attempts to acquire a lock. The delays are random, and grow
-	 * up to retry_max_ms. Default: 5. */
+	/* The initial backoff of a lock that polls or retries a renewal. The backoff doubles with
+	 * each failure, and each delay is random, between half of it and all of it. A lock may try
+	 * sooner, for example after a split vote or when the other lease expires. Default: 5. */
 	uint32_t retry_min_ms;
-	/* The maximum delay between two attempts to acquire a lock. Default: 250. */
+	/* The maximum of that backoff. It does not apply to a lock that waits in a queue.
+	 * Default: 250. */
 	uint32_t retry_max_ms;
-	/* The minimum delay before the client reconnects to a node. The delays are random, and grow
-	 * up to reconnect_max_ms. Default: 50. */
+	/* The initial backoff for reconnecting to a node, which works like retry_min_ms. A
+	 * connection that was working is replaced without delay. Default: 50. */
 	uint32_t reconnect_min_ms;
 	/* The maximum delay before the client reconnects to a node. A delay is cut short when the
 	 * client loses its quorum or a renewal fails. Default: 5000. */
@@ -353,8 +364,8 @@ struct redlock_options {
 	/* The format that turns a resource name into a key. It must contain one %s, which stands
 	 * for the name. Write %% for a literal percent sign. Default: "%s". */
 	const char *key_format;
-	/* The prefix of the connection names that CLIENT LIST shows. The library appends the
-	 * client's host, process, user and purpose, which redlock_find_clients() reads.
+	/* The prefix of the connection names in CLIENT LIST, without spaces. The library appends
+	 * the client's host, process, user and purpose, which redlock_find_clients() reads.
 	 * Default: "libredlock". */
 	const char *client_name;
 	/* The allocator for the client and its locks. Default: NULL, which selects the C library's

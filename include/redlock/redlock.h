@@ -31,8 +31,8 @@
  *   Threads    Call all functions on the thread that runs the loop. The exceptions are
  *              redlock_lock_held() and redlock_lock_validity_ms(), which any thread may call as
  *              long as the lock exists, and the functions that take neither a client nor a lock,
- *              such as redlock_strerror(). Other functions return REDLOCK_ETHREAD if they are
- *              called from another thread while the loop is waiting for events.
+ *              such as redlock_strerror(). Functions that start an operation return REDLOCK_ETHREAD
+ *              if another thread calls them while the loop is waiting for events.
  *   Callbacks  If a function that takes a callback returns 0, the callback is called exactly once,
  *              on the loop's thread, after the function has returned. If the function returns an
  *              error, the callback is never called. Unless its description states otherwise, a
@@ -79,9 +79,10 @@ extern "C" {
  * On success, the function returns 0 and stores the client in *@client. Otherwise it returns one of
  * the following errors:
  *
- *   REDLOCK_EINVAL        A URL or option is invalid, a TLS file cannot be used, a node is listed
- *                         twice, or there are more than REDLOCK_NODES_MAX nodes. This error is also
- *                         returned if @url_count is 0 and redlock_settings_read() fails.
+ *   REDLOCK_EINVAL        A URL or option is invalid, a TLS or credentials file cannot be used, a
+ *                         node is listed twice, or there are more than REDLOCK_NODES_MAX nodes.
+ *                         This error is also returned if @url_count is 0 and
+ *                         redlock_settings_read() fails.
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, but OpenSSL is not available.
  *   REDLOCK_ENOMEM        Memory could not be allocated.
  *   REDLOCK_EENTROPY      The system could not supply random bytes.
@@ -152,11 +153,10 @@ REDLOCK_API int redlock_client_close(struct redlock_client *client, redlock_clos
  *
  *   REDLOCK_EINVAL        @resource is NULL, empty or too long, or its key ends in ":fence",
  *                         ":line:on" or ":readers", which are reserved for the helper keys of other
- *                         locks. This error is also returned if the token is too long or equals
+ *                         locks. This error is also returned if @options was not initialized, if an
+ *                         option is out of range or conflicts with another, if the token equals
  *                         REDLOCK_OWNER_READERS, if the TTL exceeds the client's max_ttl_ms or is
- *                         too short to leave any validity, if both @shared and @fence are set, if
- *                         @permits is too large or conflicts with another option, or if per_thread
- *                         is set.
+ *                         too short to leave any validity, or if per_thread is set.
  *   REDLOCK_EUNSUPPORTED  The client has node_may_change set, and the lock is a reader or has a
  *                         caller-supplied token.
  *   REDLOCK_ECLOSED       The client is closing.
@@ -192,11 +192,12 @@ REDLOCK_API void redlock_lock_free(struct redlock_lock *lock);
  * the lock has a caller-supplied token. An outage is therefore reported after about two node
  * timeouts, or three if the nodes accept the new connections just in time.
  *
- * In each attempt, the client sends a request with a new owner token to all nodes in parallel, and
- * decides as soon as their answers are conclusive. If another owner holds the lock, the client
- * waits in a queue on the nodes, which notify the next client when the lock is released. If too few
- * nodes allow the client to queue, it polls with increasing random delays instead. In either case,
- * it also retries when the other owner's lease is due to expire.
+ * The client asks all voting nodes in parallel, and decides as soon as their answers are
+ * conclusive. To avoid split votes, a later attempt may ask one node first and stop if it refuses.
+ * Each attempt has a new owner token, unless the program supplies one. If another owner holds the
+ * lock, the client waits in a queue on the nodes, which notify the next client when the lock is
+ * released. If too few nodes allow the client to queue, it polls with increasing random delays
+ * instead. In either case, it also retries when the other owner's lease is due to expire.
  *
  * Locks of the same client that wait for the same resource form a local queue. Only the first of
  * them waits on the nodes, and the others follow in the order of their calls. A wait can therefore
@@ -249,7 +250,7 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
 /* ---- redlock_extend(3): renew the lease of a distributed lock -------------------------------- */
 
 /**
- * Renews the lease for its full TTL.
+ * Renews the lease for its full TTL, but not beyond max_hold_ms.
  *
  * You do not need to call this function if the lock was created with the auto_renew option.
  *
@@ -265,12 +266,11 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
  * one of the following errors:
  *
  *   REDLOCK_EINVAL    @lock or @cb is NULL.
- *   REDLOCK_EEXPIRED  The lock has no caller-supplied token and holds no lease, because the lease
- *                     was released or on_lost has reported its loss. This error is also returned if
- *                     the lease has just expired, in which case on_lost is called next.
+ *   REDLOCK_EEXPIRED  The lock has neither a lease nor a caller-supplied token. This error is also
+ *                     returned if the lease has just expired, in which case on_lost is called next.
  *   REDLOCK_EBUSY     An operation is in progress, or on_lost or the callback of an earlier
  *                     operation is still due to be called.
- *   REDLOCK_ECLOSED   The client is closing.
+ *   REDLOCK_ECLOSED   The client is closing, or this is a takeover and the client is draining.
  *   REDLOCK_ENOMEM    Memory could not be allocated.
  *
  * @cb receives the status 0 on success, or one of the following errors:
@@ -278,8 +278,8 @@ REDLOCK_API int redlock_acquire(struct redlock_lock *lock, uint64_t wait_ms, red
  *   REDLOCK_ENOQUORUM  Too few nodes granted the renewal. Try again while the lease is still valid.
  *   REDLOCK_ELOST      The lease's key was deleted on so many nodes that another client may hold
  *                      the lock. The lock is no longer held, and on_lost is called next. The
- *                      remaining keys are deleted when the lock is released, freed or acquired
- *                      again.
+ *                      remaining keys are deleted when the lock is released or, unless it has a
+ *                      caller-supplied token, freed or acquired again.
  *   REDLOCK_EEXPIRED   The lease expired before a quorum granted the renewal. on_lost is called
  *                      next.
  *   REDLOCK_ECANCELED  redlock_cancel(), redlock_release(), redlock_leave() or redlock_lock_free()
@@ -298,14 +298,15 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
  *
  * Each node deletes the key if it still contains this lock's owner token. The operation completes
  * when a quorum has answered and it is clear whether the lease was still valid, which takes at most
- * one node timeout. The client keeps retrying on nodes that do not answer, until they answer or the
- * key expires.
+ * one node timeout. The client keeps retrying on nodes that do not answer, until they answer, the
+ * key expires or the client is closed.
  *
- * If another lock of the same client is waiting for the resource, the lease is handed over to that
- * lock instead, and the status is 0. The next lock receives its own fencing token if it requests
- * one. So that other clients get their turn, the lease is nevertheless released on the nodes after
- * one TTL, or after hand_max handovers (see redlock_options(3)). Readers do not hand over their
- * leases, and neither does a lock whose token the program has read with redlock_lock_token().
+ * If another lock of the same client is waiting for the resource, the lease is usually handed over
+ * to that lock instead, and the status is 0. The next lock receives its own fencing token if it
+ * requests one. So that other clients get their turn, the lease is nevertheless released on the
+ * nodes after one TTL, or after hand_max handovers (see redlock_options(3)). There is no handover
+ * if either lock has the option @shared, @token or ttl_in_token, if the next lock's TTL is longer
+ * than any that the lease has had, or if the program has read the token with redlock_lock_token().
  * Unless nearly all of the next lock's TTL is left, the lease is extended before that lock gets it.
  *
  * If the lock has a caller-supplied token, the release is sent to the nodes even if @lock holds no
@@ -315,9 +316,9 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
  * one of the following errors:
  *
  *   REDLOCK_EINVAL    @lock is NULL.
- *   REDLOCK_EEXPIRED  No lease is held. Either it was already released, or on_lost has reported
- *                     its loss or is about to. After REDLOCK_ELOST, the call still deletes the
- *                     keys that remain.
+ *   REDLOCK_EEXPIRED  No lease is held. Either the lock was never acquired or has been released, or
+ *                     on_lost has reported its loss or is about to. After REDLOCK_ELOST, the call
+ *                     still deletes the keys that remain.
  *   REDLOCK_EBUSY     The lock is already being released, or the callback of redlock_acquire() has
  *                     not been called yet. To abandon an acquire, call redlock_cancel().
  *   REDLOCK_ECLOSED   The client is closing, and will release the lock itself.
@@ -346,7 +347,7 @@ REDLOCK_API int redlock_release(struct redlock_lock *lock, redlock_lock_cb cb, v
  *
  * Returns 0 on success, or the following error:
  *
- *   REDLOCK_EINVAL  @lock is NULL, or neither operation is pending.
+ *   REDLOCK_EINVAL  @lock is NULL, neither operation is pending, or it was already canceled.
  */
 REDLOCK_API int redlock_cancel(struct redlock_lock *lock);
 
@@ -357,12 +358,12 @@ REDLOCK_API int redlock_cancel(struct redlock_lock *lock);
  *   on_at_risk  This callback is called when the lease is about to expire, or just before
  *               on_lost if a renewal finds that the keys were deleted. It is skipped if the lease
  *               has already expired, for example while the process was paused. The @reason member
- *               of the report is the error code of the last renewal.
+ *               of the report is the error code of the last renewal, or 0.
  *   on_lost     This callback is called exactly once when a lease expires or is known to be lost.
  *               It is never called for a lease that the program has released.
  *   REDLOCK_EEXPIRED returned by redlock_extend() or redlock_release()
- *               No lease is held. Either the program has released it, or on_lost has been called or
- *               is about to be.
+ *               No lease is held. Either the lock was never acquired or has been released, or
+ *               on_lost has been called or is about to be.
  *   REDLOCK_EEXPIRED in the callback of redlock_extend()
  *               The lease expired before a quorum renewed it. on_lost is called next.
  *   REDLOCK_ELOST in the callback of redlock_extend()
@@ -403,8 +404,8 @@ REDLOCK_API uint64_t redlock_lock_validity_ms(const struct redlock_lock *lock);
 REDLOCK_API const char *redlock_lock_token(const struct redlock_lock *lock, size_t *len);
 
 /**
- * Returns the fencing token of the lease, or 0 if the lock is not held or was created without the
- * @fence option.
+ * Returns the fencing token of the lease, or 0 if the lock is not held, was created without the
+ * @fence option, or has taken over the lease of another process.
  *
  * The token is greater than every fencing token previously issued for this resource, so the
  * resource can use it to reject a client whose lease has expired. Although the number resembles a
@@ -493,11 +494,9 @@ REDLOCK_API int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_
  * Returns 0 on success, or one of the following errors:
  *
  *   REDLOCK_EINVAL        @lock is NULL.
- *   REDLOCK_EEXPIRED      No lease is held. Either it was released, or on_lost has reported its
- *                         loss or is about to.
+ *   REDLOCK_EEXPIRED      No lease is held; see redlock_release().
  *   REDLOCK_EBUSY         The lock is being acquired or released.
- *   REDLOCK_EUNSUPPORTED  The lock is a reader or a permit. Its lease cannot be taken over, because
- *                         neither can have a caller-supplied token.
+ *   REDLOCK_EUNSUPPORTED  The lock is a reader or a permit.
  *   REDLOCK_ECLOSED       The client is closing, and will release the lock.
  */
 REDLOCK_API int redlock_leave(struct redlock_lock *lock);
@@ -555,7 +554,9 @@ REDLOCK_API void redlock_client_unref(struct redlock_client *client);
  * To replace all servers, first give every client both lists ("old | new"), and later only the new
  * one. Never give a client only the new list while another client still has only the old one. The
  * function rejects a list that shares no majority with the current one. Therefore, if a majority of
- * the old nodes is gone for good, the program must create a new client or be restarted.
+ * the old nodes is gone for good, the program must create a new client or be restarted. A client
+ * has room for 8 more nodes than it was created with, up to REDLOCK_NODES_MAX, and a removed node
+ * keeps its place until max_ttl_ms has passed.
  *
  * Returns 0 if the change was started. Otherwise nothing changes, @cb is never called, an
  * explanation is stored in @error unless that is NULL, and the function returns one of the
@@ -563,10 +564,10 @@ REDLOCK_API void redlock_client_unref(struct redlock_client *client);
  *
  *   REDLOCK_EINVAL        The URLs are invalid for one of the reasons given for
  *                         redlock_client_new(), the new lists share no majority with the current
- *                         ones, more than 8 nodes are added at a time, or a new node needs TLS but
- *                         the client was created without TLS nodes. This error is also returned if
- *                         the client has a credentials file for each node, unless both those files
- *                         and the new nodes come from the settings.
+ *                         ones, the client has no room for the new nodes, or a new node needs TLS
+ *                         but the client was created without TLS nodes. This error is also returned
+ *                         if the client has a credentials file for each node, unless both those
+ *                         files and the new nodes come from the settings.
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss://, but the library was built without OpenSSL.
  *   REDLOCK_ECLOSED       The client is closing.
  *   REDLOCK_ENOMEM        Memory could not be allocated.
@@ -586,9 +587,9 @@ REDLOCK_API int redlock_client_set_nodes(struct redlock_client *client, const ch
  *
  *   Misuse     A programming error that cannot be reported through a return value aborts the
  *              program with a failed assertion, whose message names the function and the mistake.
- *              This applies to freeing a lock or closing a client twice, and to freeing on the
- *              wrong thread. Do not rely on these checks, because freed memory may already have
- *              been reused.
+ *              This applies to freeing a lock twice or on the wrong thread, and to closing a client
+ *              that has finished closing. Do not rely on these checks, because freed memory may
+ *              already have been reused.
  *   Handles    Only the library may close the libuv handles that it creates. If a program passes
  *              them to uv_close(), for example from uv_walk() at shutdown, the client cannot
  *              release its leases and the callback of redlock_client_close() is never called. Call

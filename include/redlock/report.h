@@ -12,7 +12,7 @@ extern "C" {
 
 /* The answer of one node to a request. */
 enum redlock_vote {
-	/* The node had not yet answered when the outcome was decided. */
+	/* The node was not asked, or had not yet answered when the outcome was decided. */
 	REDLOCK_VOTE_NONE = 0,
 	/* The node set, extended or deleted the key as requested. */
 	REDLOCK_VOTE_GRANTED,
@@ -44,8 +44,8 @@ struct redlock_node_report {
 	 * REDLOCK_VOTE_WITHHELD, the time until the node can vote. The value is -1 if it is
 	 * unknown. */
 	int64_t remaining_ms;
-	/* The reason for REDLOCK_VOTE_ERROR, REDLOCK_VOTE_UNREACHABLE or REDLOCK_VOTE_WITHHELD. For
-	 * other votes, this is an empty string. */
+	/* The reason why the node failed, timed out, was unreachable, withheld its vote or refused
+	 * the fencing token. Otherwise this is an empty string. */
 	const char *error;
 };
 
@@ -75,8 +75,9 @@ enum redlock_way {
 	REDLOCK_WAY_CLIENT = 1,
 	/* The lock waited in the queue on the nodes, which notify the next client in turn. */
 	REDLOCK_WAY_LINE = 2,
-	/* The lock waited by polling. This happens when too few nodes allow it to queue, and for
-	 * locks on several resources and locks with a caller-supplied token. */
+	/* The lock waited by polling. This happens when too few nodes allow it to queue, with
+	 * wait_in_pauses, and for locks on several resources and locks with a caller-supplied
+	 * token. */
 	REDLOCK_WAY_PAUSES = 3
 };
 
@@ -249,7 +250,7 @@ struct redlock_report {
 	 * refuse_unseen_failovers in redlock_options(3). */
 	uint32_t unseen_failovers;
 	/* The name of the lock, as returned by redlock_lock_resource(). For a permit, this is the
-	 * name of the semaphore. It is NULL if the report concerns only the nodes. */
+	 * name of the semaphore. It is NULL if the report does not belong to a lock. */
 	const char *resource;
 	/* The length of the name, in bytes. */
 	size_t resource_len;

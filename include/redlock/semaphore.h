@@ -108,8 +108,8 @@ REDLOCK_API void redlock_semaphore_options_init_sized(struct redlock_semaphore_o
  *
  *   REDLOCK_EINVAL   @resource is NULL, empty or too long, or its keys end in a suffix that is
  *                    reserved for the helper keys of other locks; @permits is out of range;
- *                    @options was not initialized with redlock_semaphore_options_init(); or the TTL
- *                    is one that redlock_lock_new() would reject.
+ *                    @options was not initialized with redlock_semaphore_options_init(); or
+ *                    redlock_lock_new() would reject ttl_ms or max_hold_ms.
  *   REDLOCK_ECLOSED  The client is closing.
  *   REDLOCK_ENOMEM   Out of memory.
  */
@@ -131,8 +131,7 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  *
  * The client first tries the slots without waiting. It starts with a random slot, then tries two at
  * a time, then four, and so on until one is granted, so even the largest semaphore takes at most
- * seven round trips. This first pass always runs to completion, even if it takes longer than
- * @wait_ms.
+ * seven steps. This first pass always runs to completion, even if it takes longer than @wait_ms.
  *
  * If all permits are held, the client waits in the queues of two slots, in the same way as
  * redlock_acquire(), and joins more queues over time. If no other waiter is ahead of it, it is in
@@ -153,7 +152,7 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  *   REDLOCK_EINVAL   @semaphore or @cb is NULL.
  *   REDLOCK_EBUSY    The handle already holds a permit, an operation is in progress, or the
  *                    callback of an earlier operation has not been called yet.
- *   REDLOCK_ECLOSED  The client is closing.
+ *   REDLOCK_ECLOSED  The client is closing or draining.
  *
  * @cb receives status 0 if a permit was acquired, in which case validity_ms in the report says how
  * long it is valid. Otherwise it receives one of these errors:
@@ -165,7 +164,7 @@ REDLOCK_API void redlock_semaphore_free(struct redlock_semaphore *semaphore);
  *   REDLOCK_EMISMATCH  Other clients have conflicting settings, and this client uses
  *                      REDLOCK_MISMATCH_REFUSE.
  *   REDLOCK_ECANCELED  redlock_semaphore_cancel() or redlock_semaphore_free() was called.
- *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ *   REDLOCK_ECLOSED    redlock_client_close() or redlock_client_drain() was called.
  *   REDLOCK_ENOMEM     Out of memory.
  *   REDLOCK_EENTROPY   The system could not provide random bytes for an owner token.
  */
@@ -200,8 +199,8 @@ REDLOCK_API int redlock_semaphore_extend(struct redlock_semaphore *semaphore,
  * one of these errors:
  *
  *   REDLOCK_EINVAL    @semaphore is NULL.
- *   REDLOCK_EEXPIRED  The handle holds no permit. If it held one, the lease has already ended and
- *                     does not need to be released.
+ *   REDLOCK_EEXPIRED  The handle holds no permit. If it held one, the lease has already ended.
+ *                     After REDLOCK_ELOST, the call still deletes the keys that remain.
  *   REDLOCK_EBUSY     A permit is being acquired or released. To abandon an acquire, call
  *                     redlock_semaphore_cancel().
  *   REDLOCK_ECLOSED   The client is closing, and will release the permit itself.

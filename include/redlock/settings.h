@@ -18,7 +18,8 @@ extern "C" {
  *   rediss://...         The same, but with TLS 1.2 or later, or the version that the machine's
  *                        policy requires. The server's certificate must be valid and must match the
  *                        host. The scheme valkeys:// is a synonym.
- *   unix:///path[?db=n]  A Unix domain socket.
+ *   unix:///path[?db=n]  A Unix domain socket. A user and password may precede the path, as in
+ *                        unix://user:password@/path.
  *   redis+sentinel://[user:password@]host[:port],host,host/name[/db]
  *                        The master that these Sentinels know by this name. List at least three,
  *                        each by its own address; the default port is 26379. The user and password
@@ -38,7 +39,7 @@ extern "C" {
  * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers
  * in docs/operations.md.
  *
- * The library resolves host names on its own threads, using at most one thread per node. A DNS
+ * The library resolves host names on its own threads, using at most one thread per server. A DNS
  * lookup that hangs therefore delays only the node concerned. */
 
 /* The maximum number of nodes per client. */
@@ -138,7 +139,7 @@ struct redlock_nodes {
  * of the following errors:
  *
  *   REDLOCK_EINVAL  The variable is not set, the file cannot be read, the text is not a list of
- *                   URLs, or the list has more than REDLOCK_NODES_MAX nodes.
+ *                   URLs, or the list has more than REDLOCK_NODES_MAX URLs.
  *   REDLOCK_ENOMEM  Memory could not be allocated.
  */
 REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *path,
@@ -155,7 +156,7 @@ REDLOCK_API int redlock_nodes_read(struct redlock_nodes **nodes, const char *pat
  * of the following errors:
  *
  *   REDLOCK_EINVAL  @text is NULL or is not a list of URLs, or the list has more than
- *                   REDLOCK_NODES_MAX nodes.
+ *                   REDLOCK_NODES_MAX URLs.
  *   REDLOCK_ENOMEM  Memory could not be allocated.
  */
 REDLOCK_API int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text,

@@ -24,7 +24,8 @@ struct redlock_stats {
 	uint64_t refused_no_quorum;
 	/* The number of attempts that a quorum granted too late for the lease to be usable. */
 	uint64_t refused_late;
-	/* The number of acquires that waited behind another lock of this client. */
+	/* The number of acquires that waited behind another lock of this client. An acquire that
+	 * waited in several ways counts only toward the last one. */
 	uint64_t waits_client;
 	/* The number of acquires that waited in the queue on the nodes. */
 	uint64_t waits_line;
@@ -46,7 +47,7 @@ struct redlock_stats {
 	uint64_t locks_now;
 	/* The number of locks that are held. */
 	uint64_t held_now;
-	/* The number of locks that are waiting. */
+	/* The number of locks that are being acquired. */
 	uint64_t waiting_now;
 	/* The number of pending releases, summed over all nodes. */
 	uint64_t debts_now;
@@ -62,7 +63,7 @@ struct redlock_node_stats {
 	const char *address;
 	/* The state of the connection. See redlock_inspect(). */
 	enum redlock_node_state state;
-	/* The number of commands sent to the node. */
+	/* The number of commands sent to the node for locks and queries. */
 	uint64_t requests;
 	/* The number of replies, including errors. */
 	uint64_t replies;
@@ -89,8 +90,8 @@ struct redlock_node_stats {
 	 * << i microseconds and do not fall into an earlier bucket. The last bucket counts all
 	 * remaining replies. */
 	uint64_t rtt[REDLOCK_RTT_BUCKETS];
-	/* 1 if the node could vote the last time that a lock or redlock_inspect() sent it a
-	 * request, and 0 otherwise. */
+	/* 1 if the node can vote as far as the client knows, and 0 otherwise. Only a request of a
+	 * lock or of redlock_inspect() shows that a node hangs or refuses locks. */
 	uint64_t can_vote_now;
 };
 
@@ -125,9 +126,8 @@ REDLOCK_API int redlock_client_node_stats_sized(const struct redlock_client *cli
  *
  * Two metrics describe the health of a node:
  *
- *   redlock_node_can_vote  Whether the node could vote the last time that a lock or
- *                          redlock_inspect() sent it a request, as in can_vote_now. Use this metric
- *                          for alerts. A program that rarely acquires locks should call
+ *   redlock_node_can_vote  Whether the node can vote, as in can_vote_now. Use this metric for
+ *                          alerts. A program that rarely acquires locks should call
  *                          redlock_inspect() before it exports its statistics.
  *   redlock_node_up        Whether the node is connected, is answering, and is not waiting after a
  *                          restart. A node that is up may still refuse locks.

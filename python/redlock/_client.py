@@ -77,11 +77,12 @@ class BaseClient(Unsent, Generic[Kind]):
     drift_ppm: maximum clock drift between any two machines, in parts per million; default 10000
     min_validity_percent: percentage of the TTL that must remain for an acquire to succeed; default
         20
-    retry_min: minimum delay between attempts when the client polls instead of queueing; default
-        0.005
+    retry_min: initial backoff when the client polls instead of queueing. It doubles with each
+        failure. The actual delays are random, and can be shorter; default 0.005
     retry_max: maximum delay between attempts when the client polls instead of queueing; default
         0.25
-    reconnect_min: minimum delay before reconnecting to a server; default 0.05
+    reconnect_min: initial backoff for reconnecting to a server. It doubles with each failure. The
+        actual delays are random, and can be shorter; default 0.05
     reconnect_max: maximum delay before reconnecting to a server; default 5
     connect_timeout: timeout for connecting to a server, including the handshake; default 2
     max_in_flight: maximum number of unanswered requests per server; default 65536
