@@ -96,7 +96,7 @@ static int add_node(struct rlk_parsed_nodes *given, unsigned list, const struct 
 	unsigned index = find(given, url);
 	int status = 0;
 
-	if (given->count == REDLOCK_NODES_MAX) {
+	if (index == REDLOCK_NODES_MAX) {
 		return rlk_error(error, REDLOCK_EINVAL, "expected 1 to %d node URLs%s",
 				 REDLOCK_NODES_MAX,
 				 url->voters > 1 ? "; voters=3 counts as three" : "");

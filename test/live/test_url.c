@@ -60,7 +60,7 @@ RIG_TEST(bad_urls_are_refused_with_the_part_that_is_wrong_and_no_secret, rig_wit
 RIG_TEST(there_are_1_to_32_nodes, rig_without_servers)
 {
 	static char texts[REDLOCK_NODES_MAX + 1][32];
-	const char *urls[REDLOCK_NODES_MAX + 1];
+	const char *urls[REDLOCK_NODES_MAX + 2];
 
 	for (unsigned i = 0; i <= REDLOCK_NODES_MAX; i++) {
 		(void)snprintf(texts[i], sizeof texts[i], "redis://127.0.0.1:%u", 1 + i);
@@ -70,6 +70,10 @@ RIG_TEST(there_are_1_to_32_nodes, rig_without_servers)
 	ck_assert_int_eq(open_with(NULL, 1, NULL, NULL), REDLOCK_EINVAL);
 	ck_assert_int_eq(open_with(urls, REDLOCK_NODES_MAX + 1, NULL, NULL), REDLOCK_EINVAL);
 	ck_assert_int_eq(open_with(urls, REDLOCK_NODES_MAX, NULL, NULL), REDLOCK_OK);
+	/* A node that is in both lists counts once. */
+	urls[REDLOCK_NODES_MAX] = "|";
+	urls[REDLOCK_NODES_MAX + 1] = urls[0];
+	ck_assert_int_eq(open_with(urls, REDLOCK_NODES_MAX + 2, NULL, NULL), REDLOCK_OK);
 }
 
 RIG_TEST(tls_is_there_or_refused_in_words, rig_without_servers)
