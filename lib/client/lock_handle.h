@@ -37,6 +37,12 @@ static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
 	return RLK_CONTAINER_OF(core, struct redlock_lock, core);
 }
 
+/* Holds the supplied owner token, or the generated one that the program has last read. */
+static inline char *rlk_token_buffer(const struct redlock_lock *lock)
+{
+	return (char *)(lock->core.votes + lock->core.cluster->room);
+}
+
 /* Where the data for the callback of @event is stored. */
 static inline void **rlk_data_of(struct redlock_lock *lock, enum rlk_event event)
 {

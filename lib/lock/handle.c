@@ -244,7 +244,9 @@ const char *redlock_lock_token(const struct redlock_lock *lock, size_t *len)
 		return NULL;
 	}
 	rlk_lock_disclose_token(&current->core);
-	return rlk_undisclosed_token(lock, len);
+	/* The attempt's own copy is reused as soon as the lease expires. */
+	return memcpy(rlk_token_buffer(current), rlk_undisclosed_token(lock, len),
+		      current->core.attempt->token_len);
 }
 
 uint64_t redlock_lock_fence(const struct redlock_lock *lock)

@@ -143,6 +143,7 @@ static void gone(struct rlk_lock *core)
 	struct redlock_lock *lock = rlk_lock_of(core);
 	struct redlock_client *client = lock->client;
 
+	rlk_wipe(rlk_token_buffer(lock), strlen(rlk_token_buffer(lock)));
 	free_extras(lock);
 	rlk_free(client, lock);
 	client->lock_count--;
@@ -418,7 +419,7 @@ void rlk_plain_discard(struct redlock_lock *lock)
 {
 	struct redlock_client *client = lock->client;
 
-	rlk_wipe(lock->core.votes + client->cluster.room, lock->core.config.token_len);
+	rlk_wipe(rlk_token_buffer(lock), lock->core.config.token_len);
 	discard(client, lock, lock->core.name);
 }
 
@@ -438,13 +439,14 @@ static size_t write_names(char *out, const struct redlock_resource *resources, s
 	return n;
 }
 
-/* Allocate the lock, with its name behind it. */
+/* Allocate the lock, with its token buffer and its name behind it. */
 static struct redlock_lock *allocate(struct redlock_client *client, size_t token_len,
 				     const struct redlock_resource *resources, size_t count)
 {
 	size_t len = write_names(NULL, resources, count);
 	size_t size = offsetof(struct redlock_lock, core) +
-		      rlk_lock_size(client->cluster.room, token_len);
+		      rlk_lock_size(client->cluster.room,
+				    (token_len > 0 ? token_len : RLK_TOKEN_LEN) + 1);
 	struct redlock_lock *lock = rlk_calloc(client, size + len + 1);
 
 	if (lock != NULL) {

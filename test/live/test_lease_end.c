@@ -28,6 +28,31 @@ RIG_TEST(a_holding_is_capped_however_often_it_is_renewed, rig_5)
 	redlock_lock_free(lock);
 }
 
+RIG_TEST(an_owner_token_stays_readable_after_its_lease_has_expired, rig_3)
+{
+	struct redlock_lock_options options;
+	struct redlock_lock *lock, *next = rig_lock("next");
+	struct outcome lost = {0};
+	char copy[REDLOCK_TOKEN_MAX + 1];
+	const char *token;
+
+	redlock_lock_options_init(&options);
+	options.ttl_ms = 2500;
+	options.on_lost = outcome_take;
+	options.data = &lost;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	rig_acquire_brief(lock);
+	token = redlock_lock_token(lock, NULL);
+	ck_assert_ptr_nonnull(token);
+	memcpy(copy, token, strlen(token) + 1);
+	loop_wait_for(&rig.loop, &lost);
+	rig_until_heard(rig.client);
+	rig_acquire(next); /* This reuses the memory of the expired lease. */
+	ck_assert_str_eq(token, copy);
+	redlock_lock_free(next);
+	redlock_lock_free(lock);
+}
+
 /* ---- Other threads --------------------------------------------------------------------------- */
 
 struct watcher {
