@@ -161,7 +161,9 @@ static struct rlk_step win(struct rlk_lock *lock)
 		uint64_t most_us =
 			rlk_later(lock->round.start_us, rlk_us(lock->config.max_hold_ms));
 		valid_us = most_us < valid_us ? most_us : valid_us;
-		least = 0; /* The caller asked for this little. */
+		if (lock->config.max_hold_ms < lock->config.ttl_ms) {
+			least = 0; /* The caller asked for this little. */
+		}
 	}
 	if (rlk_later(now_us, least > RLK_EARLY_US ? least : RLK_EARLY_US) >= valid_us ||
 	    is_too_late_to_inherit(lock, now_us)) {

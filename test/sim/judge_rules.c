@@ -98,7 +98,8 @@ static void check_enough(const struct sim_lock *lock, uint64_t until_us)
 	uint64_t least_us =
 		rlk_us(config->ttl_ms) / 100 * client->cluster.config.min_validity_percent;
 
-	sim_fail_if(config->max_hold_ms == 0 && lock->pending[RLK_ACQUIRED] > 0 &&
+	sim_fail_if(rlk_term_ms(config->ttl_ms, config->max_hold_ms) == config->ttl_ms &&
+			    lock->pending[RLK_ACQUIRED] > 0 &&
 			    sim_client_now(client) + least_us > until_us,
 		    "client %u won %s with too little left of it", client->index, lock->resource);
 }

@@ -330,3 +330,25 @@ TEST(a_client_that_may_hold_for_less_time_than_the_votes_take_has_not_held)
 	scene_slow_answers(200 * MS, 0);
 	ck_assert_int_eq(sim_acquired(lock, 0), REDLOCK_EEXPIRED);
 }
+
+/* After a pause, chance decides whether the timers or the grants come first. */
+TEST(a_long_max_hold_does_not_waive_the_minimum_validity)
+{
+	const struct rlk_lock_config config = {.ttl_ms = 1000, .max_hold_ms = 60000};
+	struct sim_lock *lock;
+	unsigned i, too_late = 0;
+
+	for (i = 0; i < 10; i++) {
+		scene(3);
+		alice->dice = dice_for(i, 0);
+		lock = sim_lock_new(alice, JOB, &config);
+		scene_slow_answers(10 * MS, 0);
+		ck_assert_int_eq(sim_acquire(lock, 0), 0);
+		sim_run(5 * MS);
+		sim_client_pause(alice);
+		sim_run(900 * MS);
+		sim_client_resume(alice);
+		too_late += sim_heard(lock, RLK_ACQUIRED) == REDLOCK_EEXPIRED;
+	}
+	ck_assert_uint_gt(too_late, 0);
+}
