@@ -11,7 +11,8 @@ extern "C" {
 /* ---- redlock_lock_options(3): the options of a lock ------------------------------------------ */
 
 /* The options of a lock. Initialize the structure with redlock_lock_options_init(), then change the
- * members that you need. All times are in milliseconds. */
+ * members that you need. An initializer such as {.ttl_ms = 5000} is refused, because it leaves the
+ * size at 0. All times are in milliseconds. */
 struct redlock_lock_options {
 	/* The size of the structure, which redlock_lock_options_init() sets. Do not change it. */
 	size_t size;
@@ -175,15 +176,15 @@ enum redlock_guard {
 	/* The program guarantees that the nodes never lose data, so they vote immediately. A
 	 * Sentinel or Cluster URL is still guarded, because a failover can lose leases. */
 	REDLOCK_GUARD_DURABLE = 2,
-	/* Admits new nodes, as "redlock admit" does. Run that command instead, and never leave this
-	   mode in a program that acquires locks: if all nodes restart without their data, they look
-	   new again, and the program can then acquire a lock that is still held. By using this
-	   mode, the caller guarantees that no lock has ever been acquired on this list of nodes.
-	   The client records this on the nodes, which then vote immediately for all clients that
-	   connect afterward, and within a few seconds for those that are connected. Nothing is
-	   recorded unless all nodes of the list have answered and appear to be new. A node does not
-	   appear to be new if its guard has expired, if it holds locks, or if it has lost data
-	   since a client first connected. In that case, its error gives the reason. */
+	/* Admits new nodes, as "redlock admit" does. Run that command instead, and never leave
+	 * this mode in a program that acquires locks: if all nodes restart without their data,
+	 * they look new again, and the program can then acquire a lock that is still held. By
+	 * using this mode, the caller guarantees that no lock has ever been acquired on this list
+	 * of nodes. The client records this on the nodes, which then vote immediately for all
+	 * clients that connect afterward, and within a few seconds for those that are connected.
+	 * Nothing is recorded unless all nodes of the list have answered and appear to be new. A
+	 * node does not appear to be new if its guard has expired, if it holds locks, or if it has
+	 * lost data since a client first connected. In that case, its error gives the reason. */
 	REDLOCK_GUARD_NEW = 3
 };
 
