@@ -88,12 +88,14 @@ static enum redlock_node_error code_of(const struct redlock_report *report, size
 			      : rlk_error_code_from_text(report->nodes[node].error);
 }
 
-/* Do keys without a TTL keep the lock from ever reaching a quorum? */
-static bool never_expires(int status, const struct redlock_report *report)
+/* Has an acquire met keys without a TTL, on so many nodes that waiting cannot help? The packages
+ * cancel a wait when the program's own deadline passes. */
+static bool never_expires(const struct redlock_client *client, int status,
+			  const struct redlock_report *report)
 {
-	const struct redlock_client *client = client_of(report);
-
-	return (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT) && client != NULL &&
+	return (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT ||
+		status == REDLOCK_ECANCELED) &&
+	       report->resource != NULL &&
 	       !rlk_lists_agree(&client->cluster.lists, ~client->report.no_expiry);
 }
 
@@ -187,9 +189,6 @@ static void add_event(struct redlock_error *error, const struct redlock_client *
 		       "another owner may have held the lock, but too few nodes could confirm it");
 	} else {
 		APPEND(error, "%s", rlk_drain_strerror(client, status));
-	}
-	if (never_expires(status, report)) {
-		APPEND(error, ", and its key never expires");
 	}
 }
 
@@ -306,7 +305,8 @@ void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report 
 			find_pending(&causes, client, report);
 		}
 		step = rlk_causes_choose_step(&causes);
-	} else if (never_expires(error->status, report)) {
+	} else if (client != NULL && never_expires(client, error->status, report)) {
+		APPEND(error, "; its key never expires");
 		step = "use another name or key format if the key holds other data, or delete it "
 		       "if it is an abandoned lock";
 	}

@@ -51,7 +51,6 @@ bool rlk_local_queue_join(struct rlk_lock *lock)
 void rlk_local_queue_keep(struct rlk_lock *lock)
 {
 	lock->name->why = REDLOCK_EHELD;
-	lock->name->no_expiry = 0;
 	if (lock->name->keeper == NULL) {
 		lock->name->keeper = lock;
 		begin_anew(lock->name, lock->round.start_us);

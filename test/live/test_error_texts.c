@@ -144,4 +144,5 @@ RIG_TEST(a_key_without_expiry_is_not_blamed_once_it_has_a_ttl, rig_3)
 	ck_assert_ptr_null(strstr(error.text, "never expires"));
 	redlock_mutex_free(mutex);
 	redlock_blocking_close(client);
+	rig_do("DEL a a:line a:line:on");
 }
