@@ -76,8 +76,8 @@ volumes()
 	docker volume ls -q --filter name=^libredlock_ | wc -l
 }
 
-quietly ./dev build
-holds "./dev build builds no test, benchmark or example" \
+quietly sh -ec "$(grep '^meson ' README.md)"
+holds "the README builds no test, benchmark or example" \
 	-z "$(find build -name '*.o' ! -path 'build/lib/*' ! -path 'build/cli/*')"
 quietly meson install -C build --destdir "$work/root"
 holds "meson install has nothing left to build" "$(grep -c 'no work to do' "$work/log")" = 1
@@ -103,6 +103,7 @@ before=$(snapshot)
 quietly ./dev test cluster
 checks=$(($(grep -c '^TEST(' test/cluster/test_quorum.c) + 17))
 holds "./dev test cluster prints its checks" "$(grep -c '^ok - ' "$work/log")" = "$checks"
+holds "from the first screen on" "$(grep -n -m 1 '^ok - ' "$work/log" | cut -d: -f1)" -le 24
 holds "and leaves a stopped and a frozen node as they were" "$(snapshot)" = "$before"
 holds "and keeps the user's keys, but none of its own" \
 	"$(ask 1 keys '*' | grep -v '^redlock:')" = mine
@@ -110,6 +111,10 @@ holds "and keeps the user's keys, but none of its own" \
 quietly ./dev bench --cluster --quick --in-flight 1
 holds "the benchmark measures the nodes that are left" "$(grep -c ' is unavailable' "$work/log")" = 2
 holds "and leaves the others alone" "$(snapshot)" = "$before"
+holds "neither has enabled the bindings" ! -e build/go
+quietly ./dev build
+quietly meson install -C build --destdir "$work/root"
+holds "after ./dev build, meson install builds no test" "$(grep -c 'no work to do' "$work/log")" = 1
 
 quietly ./dev cluster up
 plain_compose down

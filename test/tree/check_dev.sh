@@ -1,6 +1,6 @@
 #!/bin/sh
-# ./dev on other systems, with and without apt-get: a PATH without nproc and readlink, in which meson,
-# ninja and pkg-config are stand-ins. OLD_BASH may name a real bash 3.2.
+# How ./dev builds, also on other systems, with and without apt-get: a PATH without nproc and readlink,
+# in which meson, ninja and pkg-config are stand-ins. OLD_BASH may name a real bash 3.2.
 # usage: check_dev.sh SOURCE_ROOT
 set -eu
 
@@ -8,7 +8,7 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 mkdir "$dir/bin" "$dir/tree"
 cp -R "$1/dev" "$1/tools" "$dir/tree"
-for program in bash cat dirname getconf grep tr; do
+for program in bash cat dirname getconf grep tee tr; do
 	ln -s "$(command -v $program)" "$dir/bin"
 done
 
@@ -24,6 +24,7 @@ expect()
 {
 	wanted=$1 status=0
 	shift
+	: >"$dir/ran"
 	(cd "$dir" && env PATH="$dir/bin" "$@") >"$dir/out" 2>&1 || status=$?
 	[ $status = "$wanted" ] || fail "$*: exit status $status, not $wanted"
 	! grep -qE 'not found|syntax error|invalid option' "$dir/out" || fail "$*: an obscure error"
@@ -39,6 +40,11 @@ says()
 	for pattern; do
 		grep -q -- "$pattern" "$dir/out" || fail "no '$pattern'"
 	done
+}
+
+ran()
+{
+	grep -q -- "^ran $1" "$dir/ran" || fail "it did not run '$1'"
 }
 
 says_steps()
@@ -59,7 +65,7 @@ done
 
 # Everything is installed but OpenSSL.
 for program in cc meson ninja scdoc python3 redis-cli redis-server pytest pgrep openssl patch; do
-	stand_in $program "echo ran $program \"\$@\""
+	stand_in $program "echo ran $program \"\$@\" | tee -a '$dir/ran'"
 done
 stand_in python3 :
 stand_in pkg-config 'case "$*" in *openssl*) exit 1 ;; esac'
@@ -72,21 +78,42 @@ stand_in pkg-config 'case "$*" in *--static*) echo -lssl -lz ;; *zlib*) exit 1 ;
 for system in Linux Darwin; do
 	stand_in uname "echo $system"
 	expect 0 tree/dev build
-	says 'ran meson setup build' 'ran ninja -C build'
+	ran 'meson setup build'
+	ran 'ninja -C build'
 done
 expect 1 tree/dev demo
 says 'need Linux'
 
-# On Debian, an ordinary user needs root only for apt-get, and only if a package is missing.
+# A build takes one line, and enables the bindings only for a task that runs them.
 stand_in uname 'echo Linux'
+stand_in pkg-config :
+load='cd tree; . tools/dev/load.sh'
+for task in 'test_build cluster' "test_build \${test_suites[*]}" 'bench_prepare contend shards'; do
+	expect 0 bash -ec "$load; $task"
+	[ "$(cat "$dir/out")" = '== building in build/' ] || fail "$task: not one line of progress"
+	! grep bindings "$dir/ran" || fail "$task: it changed the option bindings"
+done
+expect 0 bash -ec "$load; test_build cluster python"
+ran 'meson setup build .*-Dbindings=enabled'
+
+# Neither a failure nor a warning is hidden.
+for program in meson ninja; do
+	stand_in $program "echo the log of $program; exit 1"
+	expect 1 tree/dev bench
+	says "the log of $program"
+	stand_in $program "echo warning: from $program"
+	expect 0 tree/dev build
+	says "warning: from $program"
+done
+
+# On Debian, an ordinary user needs root only for apt-get, and only if a package is missing.
 stand_in id 'echo 1000'
 stand_in apt-get :
-stand_in pkg-config :
 stand_in sudo "echo \"\$*\" >>'$dir/as_root'; exit 1"
 ln -s "$(command -v ln)" "$(command -v mkdir)" "$dir/bin"
 mv "$dir/bin/redis-server" "$dir/bin/redis-check-rdb"
 expect 0 tree/dev build
-expect 0 bash -ec 'cd tree; . tools/dev/load.sh; install_missing; redis-server --version'
+expect 0 bash -ec "$load; install_missing; redis-server --version"
 says 'ran redis-server --version'
 rm "$dir/bin/scdoc" "$dir/bin/ninja"
 expect 1 REDLOCK_NO_INSTALL=1 tree/dev build

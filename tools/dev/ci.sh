@@ -73,7 +73,10 @@ dev_test()
 	local theirs=$checks_home/test.tally
 	say "./dev test${*:+ $*}"
 	rm -f "$theirs"
-	REDLOCK_TALLY=$theirs ./dev test "$@" || true
+	# With the bindings, the docs suite also checks the manual's JavaScript and Go.
+	if configure_build bindings=enabled; then
+		REDLOCK_TALLY=$theirs ./dev test "$@" || true
+	fi
 	if [ -s "$theirs" ]; then
 		cat "$theirs" >>"$tally"
 	else
@@ -119,7 +122,7 @@ build_in()
 	if [ "${targets[0]:-}" = for ]; then
 		ninja_for "$dir" "${targets[@]:1}"
 	else
-		ninja -C "$dir" "${targets[@]}"
+		compile "$dir" "${targets[@]}"
 	fi
 }
 

@@ -40,6 +40,17 @@ c_files()
 	done
 }
 
+# log_on_failure COMMAND... - show all of its output if it fails, and otherwise only its warnings.
+log_on_failure()
+{
+	local log
+	if ! log=$("$@" 2>&1); then
+		warn "$log"
+		return 1
+	fi
+	grep -i 'warning:' <<<"$log" >&2 || true
+}
+
 # Configure a build directory once, and again after packages have been installed: scdoc brings manual
 # pages, pytest tests. Meson itself sees all other changes.
 configure()
@@ -47,30 +58,59 @@ configure()
 	local dir=$1
 	shift
 	if [ ! -e "$dir/build.ninja" ]; then
-		meson setup "$dir" "$@"
+		log_on_failure meson setup "$dir" "$@"
 	elif [ /var/lib/dpkg/status -nt "$dir/build.ninja" ]; then
-		meson setup --reconfigure "$dir"
+		log_on_failure meson setup --reconfigure "$dir"
 	fi
 }
 
-# configure_build [disabled] - configure build/ with the tests, benchmarks, examples and bindings, or
-# without them. They have to be switched off, not merely left unbuilt: meson install first builds every
-# configured test.
-configure_build()
+# configure_build_with OPTION=VALUE... - configure build/, and leave its other options as they are.
+configure_build_with()
 {
-	local state=${1:-auto} part options=() differs=no
-	if [ "$state" != disabled ] && [ "$(uname -s)" != Linux ]; then
-		die "the redlock command, the demo and the tests need Linux; ./dev build builds the library"
-	fi
-	for part in tests bench examples bindings; do
-		[ $part != bindings ] || state=${1:-enabled}
-		options+=("-D$part=$state")
-		grep -qs "\"name\": \"$part\", \"value\": \"$state\"" build/meson-info/intro-buildoptions.json ||
-			differs=yes
+	local option differs=no
+	for option in "$@"; do
+		grep -qs "\"name\": \"${option%=*}\", \"value\": \"${option#*=}\"" \
+			build/meson-info/intro-buildoptions.json || differs=yes
 	done
 	if [ -e build/build.ninja ] && [ $differs = yes ]; then
-		meson setup --reconfigure build "${options[@]}"
+		log_on_failure meson setup --reconfigure build "${@/#/-D}"
 	else
-		configure build "${options[@]}"
+		configure build "${@/#/-D}"
 	fi
+}
+
+# configure_build [OPTION=VALUE...] - configure build/ with the tests, benchmarks and examples. Only a
+# task that runs the Python, Node.js or Go package passes bindings=enabled.
+configure_build()
+{
+	if [ "$(uname -s)" != Linux ]; then
+		die "the redlock command, the demo and the tests need Linux; ./dev build builds the library"
+	fi
+	configure_build_with {tests,bench,examples}=auto "$@"
+}
+
+# regenerate DIR - apply changes to the meson.build files, such as new tests.
+regenerate()
+{
+	log_on_failure ninja -C "$1" build.ninja
+}
+
+# compile DIR [TARGET...] - with one line of progress, which ninja keeps up to date on a terminal.
+compile()
+{
+	local progress="building in $1/"
+	if [ -t 1 ] && [ "${TERM:-dumb}" != dumb ]; then
+		regenerate "$1" && (cd "$1" && NINJA_STATUS="== ${progress//%/%%} [%f/%t] " ninja "${@:2}")
+	else
+		say "$progress"
+		log_on_failure ninja -C "$@"
+	fi
+}
+
+# build_targets TARGET... - for a task that needs only a few programs.
+build_targets()
+{
+	install_missing
+	configure_build
+	compile build "$@"
 }

@@ -84,7 +84,7 @@ lint_c()
 	local headers files database=build/lint bad=0
 	install_missing && wasm_prepare || return 1
 	# Nothing is compiled there. With these options, it has a command for every native file.
-	configure $database -Dbindings=enabled -Dload_openssl=true >/dev/null &&
+	configure $database -Dbindings=enabled -Dload_openssl=true &&
 		ninja -C $database build.ninja test/soak/round.h >/dev/null || return 1
 	headers=$(lint_files '*.h' '*.hpp' | sed 's,.*/,,; s,\.,\\.,' | paste -sd '|')
 	local tidy=(xargs -r -P "$(nproc)" -I{} clang-tidy --quiet --extra-arg=-fno-caret-diagnostics

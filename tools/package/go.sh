@@ -105,9 +105,7 @@ go_try()
 
 go_try_verb()
 {
-	install_missing
-	configure_build
-	ninja -C build cli/redlock # It starts the servers.
+	build_targets cli/redlock # It starts the servers.
 	GOROOT=$(go env GOROOT)
 	export GOROOT
 	package_dir=build-package/go

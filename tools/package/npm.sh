@@ -109,9 +109,7 @@ npm_try()
 node_verb()
 {
 	if [ "${1:-}" = try ]; then
-		install_missing
-		configure_build
-		ninja -C build cli/redlock # It starts the servers.
+		build_targets cli/redlock # It starts the servers.
 	fi
 	package_dir=build-package/node
 	package_start node "$@"

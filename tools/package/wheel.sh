@@ -151,11 +151,9 @@ wheel_try()
 wheel_verb()
 {
 	local wanted
-	install_missing
 	mapfile -t wanted < <(missing_programs openssl=openssl) # For the certificates of the test.
 	install_packages "${wanted[@]}"
-	configure_build
-	ninja -C build cli/redlock # It starts the servers.
+	build_targets cli/redlock # It starts the servers.
 	package_dir=build-package/wheel
 	package_start wheel
 	logged pythons "systems with Python and nothing else: ${wheel_pythons[*]}" \

@@ -6,8 +6,8 @@ bench_nodejs()
 {
 	local wanted=()
 	[ -e /usr/share/nodejs/redis ] || wanted=(node-redis)
-	nodejs_prepare && install_packages "${wanted[@]}" && configure_build &&
-		ninja -C build nodejs/redlock.wasm nodejs/package.json
+	nodejs_prepare && install_packages "${wanted[@]}" && configure_build bindings=enabled &&
+		compile build nodejs/redlock.wasm nodejs/package.json
 }
 
 # The package is only unpacked, because installing it would start a service. Its client needs Go.
@@ -21,17 +21,17 @@ bench_etcd()
 # bench_prepare ARG... - the arguments of the benchmark.
 bench_prepare()
 {
-	local wanted=()
-	build_targets bench/redlock-bench
+	local wanted=() targets=(bench/redlock-bench)
 	if wants report "$@" || [[ " $* " = *" --condition"* || " $* " = *" steps "* ]]; then
-		ninja -C build test/soak/chaos_proxy
+		targets+=(test/soak/chaos_proxy)
 	fi
 	if wants report "$@" || wants contend "$@" || wants peers "$@"; then
-		ninja -C build bench/delay-relay
+		targets+=(bench/delay-relay)
 	fi
 	if wants shards "$@" || wants failover "$@"; then
-		ninja -C build examples/shards cli/redlock
+		targets+=(examples/shards cli/redlock)
 	fi
+	build_targets "${targets[@]}"
 	if wants report "$@" || [[ " $* " = *" --svg"* ]]; then
 		have gnuplot || wanted+=(gnuplot-nox)
 	fi
@@ -60,7 +60,7 @@ bench_instructions()
 	have valgrind || die "valgrind is not installed"
 	configure $without_tls -Dtls=disabled -Dcli=disabled -Dtests=disabled -Dexamples=disabled \
 		-Ddocs=disabled -Dman=disabled
-	ninja -C $without_tls bench/redlock-bench
+	compile $without_tls bench/redlock-bench
 	exec bench/instructions.py {build,$without_tls}/bench/redlock-bench bench/instructions.json "$@"
 }
 

@@ -76,7 +76,7 @@ fuzz_build()
 		*) programs+=("test/fuzz/fuzz_$target") ;;
 		esac
 	done
-	[ ${#programs[@]} = 0 ] || ninja -C "$fuzz_dir" "${programs[@]}"
+	[ ${#programs[@]} = 0 ] || compile "$fuzz_dir" "${programs[@]}"
 }
 
 # fuzz_one TARGET SECONDS - false if something was found. What it learnt stays for the next time.

@@ -148,7 +148,7 @@ cpus_tests()
 	meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 meson)
 	for each in "${cpus[@]}" musl; do
 		dir=$roots_home/$cpus_root/build-$each
-		if step "a build for $each" cpu_build "$each" "$dir"; then
+		if step "a build for $each" log_on_failure cpu_build "$each" "$dir"; then
 			meson_tests "$dir" testlog --suite unit --suite sim
 		fi
 	done

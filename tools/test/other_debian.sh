@@ -68,7 +68,7 @@ root_tests()
 	local suite=$1 name="a build in Debian $1"
 	shift
 	say "$name"
-	if ! root_get "$suite" || ! root_build "$suite"; then
+	if ! root_get "$suite" || ! log_on_failure root_build "$suite"; then
 		tally_add failed "$name"
 		return 0
 	fi

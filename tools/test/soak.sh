@@ -73,9 +73,7 @@ soak_groups()
 	local tools
 	mapfile -t tools < <(missing_programs ip=iproute2)
 	install_packages "${tools[@]}"
-	install_missing
-	configure_build
-	ninja -C build test/soak/chaos_client
+	build_targets test/soak/chaos_client
 	exec python3 test/soak/soak_groups.py "$@"
 }
 
@@ -83,9 +81,7 @@ soak_verb()
 {
 	[ "${1:-}" != groups ] || soak_groups "${@:2}"
 	[[ ${1:-} == [0-9]* || ${1:-} == ci ]] || die "$(printf 'usage:\n'; verb_details soak)"
-	install_missing
-	configure_build
-	ninja_for build soak
+	test_build soak
 	if [ "$1" = ci ]; then
 		soak_ci
 	elif [[ "$*" =~ --ground[\ =]compose ]]; then

@@ -99,9 +99,9 @@ declare -A suite_aliases=([guard]='tree docs install' [node]=hostile [tool]=cli 
 ninja_for()
 {
 	local targets
-	ninja -C "$1" build.ninja >/dev/null || return 1 # Tests that are new since it was configured.
+	regenerate "$1" || return 1
 	mapfile -t targets < <(tools/test/needed_targets.py "$@")
-	ninja -C "$1" "${targets[@]}"
+	compile "$1" "${targets[@]}"
 }
 
 # What build/nodejs is made of. meson has looked for it before, perhaps.
@@ -111,18 +111,21 @@ nodejs_prepare()
 	mapfile -t wanted < <(missing_programs node=nodejs esbuild=esbuild)
 	wasm_prepare "${wanted[@]}" || return 1
 	if [ -e $build ] && { [ nodejs/test -nt $build ] || ! grep -q '^build nodejs/' $build; }; then
-		meson setup --reconfigure build
+		log_on_failure meson setup --reconfigure build
 	fi
 }
 
+# test_build SUITE...
 test_build()
 {
-	install_missing || return 1
-	if [ $# -gt 0 ] && { wants nodejs "$@" || wants conformance "$@" || wants released "$@" ||
-		wants groups "$@"; }; then
-		nodejs_prepare || return 1
-	fi
-	configure_build && ninja_for build "$@"
+	local suite options=() prepare=:
+	for suite in "$@"; do
+		case $suite in
+		nodejs | conformance | released | groups) options=(bindings=enabled) prepare=nodejs_prepare ;;
+		python | go | interop | soak) options=(bindings=enabled) ;;
+		esac
+	done
+	install_missing && $prepare && configure_build "${options[@]}" && ninja_for build "$@"
 }
 
 # The same tests on another hiredis, or in another Debian, than this machine's.
