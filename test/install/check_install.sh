@@ -75,6 +75,14 @@ links_lead_somewhere()
 	done
 }
 
+only_documents_and_examples()
+{
+	if (cd "$tree/share/doc" && find . | grep -E '/(include|tests?|model)/|\.(h|hpp|ts|pml)$'); then
+		echo "these files do not belong in share/doc"
+		return 1
+	fi
+}
+
 consumers()
 {
 	consumer c $cc -std=gnu11 -Wall -Wextra -Werror
@@ -86,6 +94,7 @@ if ! install_tree; then
 	exit 1
 fi
 (cd "$tree" && find . -type f -o -type l | sort)
+only_documents_and_examples
 links_lead_somewhere
 PKG_CONFIG_PATH=$tree/lib/pkgconfig
 export PKG_CONFIG_PATH
