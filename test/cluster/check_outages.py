@@ -6,7 +6,8 @@ hold a lock at once, no wait is without an end, nothing is left behind.
 
 usage: REDLOCK_TEST_CLUSTER=1 check_outages.py BUILD          after ./dev cluster up
 
-Without that variable it leaves the containers alone, and exits with status 77.
+Without that variable it leaves the containers alone, and exits with status 77. If
+REDLOCK_TEST_CLUSTER_USER is set, the servers must run as that user.
 """
 
 import concurrent.futures
@@ -66,6 +67,17 @@ def report(what, holds):
     passed.append(what)
 
 
+def user_of(nodes, node):
+    process = f"/proc/{nodes.facts(node, 'server')['process_id']}"
+    return run("docker", "exec", nodes.container(node), "stat", "-c", "%U", process).strip()
+
+
+def check_user(nodes, when):
+    if expected := os.environ.get("REDLOCK_TEST_CLUSTER_USER"):
+        users = sorted({user_of(nodes, node) for node in range(NODES)})
+        report(f"{when}, the servers run as the user {' or '.join(users)}", users == [expected])
+
+
 def wait_for(clients, words, what):
     """Until the clients have written that often enough from now on."""
     before, end = count(clients, words), time.monotonic() + PATIENCE_S
@@ -112,6 +124,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="redlock-cluster-") as place:
         clients = ClientProcesses(pathlib.Path(place), f"cluster:{os.getpid()}:")
         in_parallel(restore, nodes, range(NODES))
+        check_user(nodes, "before the outages")
         try:
             for number in range(CLIENTS):
                 command = [build / "test/soak/chaos_client"]
@@ -127,6 +140,7 @@ def main():
             clients.down()
             in_parallel(restore, nodes, range(NODES))
             delete_keys(nodes, clients.prefix)
+    check_user(nodes, "after their restarts")
     for at_s, text in verdict["violations"]:
         print(f"not ok - {at_s:.3f} s: {text}")
     what = "no two holders at once, no endless wait, no key left behind"

@@ -51,6 +51,7 @@ processors   unit and sim on 32-bit ARM, on s390x, and with musl
 chaos        soak tests: clients compete for locks while servers and the network fail
 failovers    soak test: 200 crashes, partitions and failovers of Sentinel groups and Clusters
 redis6       the suites of ./dev test on Redis 6.0, in the containers too
+redis8       the cluster suite on an image of Redis 8.0 that starts as redis:8 does
 compose2     the README and the cluster suite with Compose v2
 quorum       mutants of the algorithm, which the quorum tests must detect
 '
@@ -311,6 +312,11 @@ check_groups()
 check_redis6()
 {
 	servers_as_installed redis-6.0 "${test_suites[@]}"
+}
+
+check_redis8()
+{
+	servers_as_installed redis-8.0 cluster
 }
 
 check_released()

@@ -203,7 +203,7 @@ servers_test()
 }
 
 # servers_as_installed NAME SUITE... - run suites as on a machine whose redis-server and redis-cli are
-# that version. The compose cluster runs it too.
+# that version. The compose cluster runs it too, as the user redis.
 servers_as_installed()
 {
 	local name=$1 at=$servers_dir/$1 cluster=yes
@@ -232,5 +232,5 @@ servers_as_installed()
 		compose_end_turn
 	fi
 	say "tests of the suites $* with $name as this machine's server"
-	here_tests $cluster "$@"
+	REDLOCK_TEST_CLUSTER_USER=redis here_tests $cluster "$@"
 }
