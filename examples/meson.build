@@ -14,6 +14,13 @@ async = executable(
 	dependencies: [redlock_dep, uv_dep],
 )
 
+example_server = executable(
+	'server',
+	'server.c',
+	c_args: c_args_warn,
+	dependencies: [redlock_dep, uv_dep],
+)
+
 epoll = executable(
 	'epoll',
 	'epoll.c',
@@ -49,7 +56,7 @@ shards = executable(
 	dependencies: redlock_dep,
 )
 
-example_programs = [oversell, async, epoll, many, threads, service, shards]
+example_programs = [oversell, async, example_server, epoll, many, threads, service, shards]
 if have_cpp
 	example_programs += executable(
 		'nightly',

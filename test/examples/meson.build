@@ -17,6 +17,8 @@ if have_cli and have_server
       args: [meson.project_build_root(), port],
       depends: example_programs + redlock_tool)
   endforeach
+  test('example server', python, suite: 'examples', env: python_env,
+    args: [files('test_server.py'), example_server])
   test('example shards', python, suite: 'examples', env: python_env,
     args: [files('test_shards.py'), shards])
   test('example transfer', python, suite: 'examples', env: python_env,

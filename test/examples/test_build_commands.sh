@@ -15,7 +15,7 @@ build_line()
 	sed -n -E '/^( \*|\/\/)   c(c|\+\+) /{s/^.{3} *//;:more;/\\$/{N;s/\\\n.{3} */ /;bmore};p;q}' "$1"
 }
 
-for source in async.c epoll.c many.c nightly.cpp oversell.c service.c shards.c threads.c; do
+for source in *.c *.cpp; do
 	command=$(build_line "$source")
 	case $command in
 	c++*) command -v c++ >/dev/null || continue ;;
