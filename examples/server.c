@@ -72,12 +72,11 @@ static void finish(struct request *request, const char *error)
 }
 
 /* A report names the Redis servers, so it goes to the log instead of the client. */
-static void log_report(const struct request *request, int status,
-		       const struct redlock_report *report)
+static void log_report(int status, const struct redlock_report *report)
 {
 	struct redlock_error text;
 
-	fprintf(stderr, "%s: %s\n", request->resource, redlock_report_text(report, status, &text));
+	fprintf(stderr, "%s\n", redlock_report_text(report, status, &text));
 }
 
 static void on_released(struct redlock_lock *lock, int status, const struct redlock_report *report,
@@ -85,7 +84,7 @@ static void on_released(struct redlock_lock *lock, int status, const struct redl
 {
 	(void)lock;
 	if (status != REDLOCK_OK) {
-		log_report(data, status, report);
+		log_report(status, report);
 	}
 	/* Only ELOST means that the work may have been unprotected. */
 	finish(data, status == REDLOCK_ELOST ? redlock_strerror(status) : NULL);
@@ -95,7 +94,7 @@ static void on_at_risk_or_lost(struct redlock_lock *lock, int status,
 			       const struct redlock_report *report, void *data)
 {
 	(void)lock;
-	log_report(data, status, report);
+	log_report(status, report);
 	finish(data, "interrupted");
 }
 
@@ -121,7 +120,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 
 	(void)lock;
 	if (status != REDLOCK_OK) {
-		log_report(request, status, report);
+		log_report(status, report);
 		finish(request, redlock_strerror(status));
 		return;
 	}
