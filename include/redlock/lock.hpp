@@ -91,10 +91,14 @@ class lockable
 	lockable(const lockable &) = delete;
 	lockable &operator=(const lockable &) = delete;
 
-	// Acquires the lock, waiting indefinitely.
+	// Acquires the lock, waiting indefinitely. It never returns without the lock, so with
+	// lock_options::unless_held it throws REDLOCK_EHELD if another owner holds it.
 	void lock()
 	{
-		take(REDLOCK_WAIT_FOREVER);
+		redlock_error why;
+
+		if (!take(REDLOCK_WAIT_FOREVER, why))
+			throw error(why);
 	}
 	// Tries once to acquire the lock. Returns false if another owner holds it.
 	bool try_lock()
@@ -131,6 +135,11 @@ class lockable
 	bool take(uint64_t wait_ms)
 	{
 		redlock_error why;
+
+		return take(wait_ms, why);
+	}
+	bool take(uint64_t wait_ms, redlock_error &why)
+	{
 		int status = redlock_mutex_lock(handle_, wait_ms, &why);
 
 		if (status != 0)
@@ -180,12 +189,13 @@ class unique_lock : public lockable
 					  &asked) != 0)
 			throw error(why);
 	}
-	// Creates a lock and acquires it, waiting indefinitely.
+	// Creates a lock and acquires it, waiting indefinitely. With lock_options::unless_held, it
+	// gives up if another owner holds the lock, so check the result with owns_lock().
 	unique_lock(const client &nodes, const resources &what,
 		    const lock_options &given = lock_options())
 	    : unique_lock(nodes, what, std::defer_lock, given)
 	{
-		lock();
+		take(REDLOCK_WAIT_FOREVER);
 	}
 	// Creates a lock and tries once to acquire it. Check the result with owns_lock().
 	unique_lock(const client &nodes, const resources &what, std::try_to_lock_t,

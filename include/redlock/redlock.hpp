@@ -5,8 +5,9 @@
 // owns_lock() immediately before each step that needs the lock.
 //
 // try_lock(), try_lock_for() and try_lock_until() return false if another owner holds the lock. The
-// corresponding constructors then create a lock that converts to false. Other failures throw
-// redlock::error.
+// corresponding constructors then create a lock that converts to false, and so does the constructor
+// without a time limit if the option unless_held is set. Other failures throw redlock::error.
+// lock(), which the standard guards call, either acquires the lock or throws.
 //
 // The following program waits up to five seconds for the lock "jobs:44". It takes the URLs of the
 // nodes as arguments.

@@ -162,6 +162,24 @@ START_TEST(unlock_itself_says_that_most_nodes_hang)
 }
 END_TEST
 
+START_TEST(no_guard_is_entered_when_unless_held_gives_up)
+{
+	redlock::client nodes = opened();
+	redlock::lock_options options;
+
+	rig_do("SET %s %s PX 60000", resource, STRANGER);
+	options.unless_held = true;
+	redlock::unique_lock job(nodes, resource, options);
+	ck_assert(!job);
+	try {
+		std::lock_guard<redlock::unique_lock> guard(job);
+		ck_abort_msg("the guard was entered without the lock");
+	} catch (const redlock::error &why) {
+		ck_assert_int_eq(why.status(), REDLOCK_EHELD);
+	}
+}
+END_TEST
+
 int main()
 {
 	Suite *suite = suite_create("guards");
@@ -175,5 +193,6 @@ int main()
 	tcase_add_test(tcase, a_guard_does_not_release_what_was_left);
 	tcase_add_test(tcase, names_may_be_string_views);
 	tcase_add_test(tcase, unlock_itself_says_that_most_nodes_hang);
+	tcase_add_test(tcase, no_guard_is_entered_when_unless_held_gives_up);
 	return rig_run(suite);
 }
