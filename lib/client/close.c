@@ -106,14 +106,9 @@ static void stop(struct redlock_client *client)
 
 void rlk_client_close_when_ready(struct redlock_client *client)
 {
-	bool owed = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
-	bool untold = client->cluster.news != NULL;
-	struct rlk_survey *survey;
+	bool releasing = client->closing.grace.armed && rlk_cluster_owed(&client->cluster) > 0;
 
-	for (survey = client->cluster.surveys; survey != NULL; survey = survey->next) {
-		untold |= !survey->told;
-	}
-	if (!owed && !untold) {
+	if (!releasing && !rlk_client_owes_callback(client)) {
 		stop(client);
 	}
 }

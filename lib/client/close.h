@@ -24,7 +24,7 @@ struct rlk_closing {
 void rlk_client_destroy(struct redlock_client *client);
 /* Free the client if it is closed and its last lock is gone. */
 void rlk_client_gone(struct redlock_client *client);
-/* Close the connections and handles of a closing client, unless a callback is due or a release is
+/* Close the connections and handles of a closing client, unless a callback is owed or a release is
  * pending. */
 void rlk_client_close_when_ready(struct redlock_client *client);
 /* The callback for a connection that has been closed. */

@@ -44,6 +44,13 @@ static bool has_survey(const struct redlock_client *client)
 	return survey != NULL;
 }
 
+bool rlk_client_owes_callback(const struct redlock_client *client)
+{
+	return client->cluster.news != NULL || client->cluster.changes != NULL ||
+	       client->drains != NULL || client->links.warnings.pending != NULL ||
+	       has_survey(client);
+}
+
 /* Is a release under way? A node that hangs must not keep the program from exiting. */
 static bool has_release(const struct redlock_client *client)
 {
@@ -59,8 +66,8 @@ static bool has_release(const struct redlock_client *client)
 
 static bool is_client_idle(const struct redlock_client *client)
 {
-	return client->drains == NULL && rlk_cluster_is_drained(&client->cluster) &&
-	       !has_survey(client) && !has_release(client);
+	return !client->closing.requested && !rlk_client_owes_callback(client) &&
+	       rlk_cluster_is_drained(&client->cluster) && !has_release(client);
 }
 
 void rlk_client_keep_loop(struct redlock_client *client, bool busy)
@@ -101,17 +108,17 @@ static void on_timer(uv_timer_t *timer)
 	stay_awake(timer->data);
 }
 
-/* Is the callback of a drain due? */
-static bool is_drained(const struct redlock_client *client)
+static bool is_callback_due(const struct redlock_client *client)
 {
-	return client->drains != NULL && rlk_cluster_is_drained(&client->cluster);
+	return client->cluster.news != NULL || client->links.warnings.pending != NULL ||
+	       (client->drains != NULL && rlk_cluster_is_drained(&client->cluster));
 }
 
 void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 {
 	uint64_t next_us = rlk_timers_next_us(&client->cluster.timers), left_us;
 
-	if (at_once || client->cluster.news != NULL || is_drained(client)) {
+	if (at_once || is_callback_due(client)) {
 		next_us = 0;
 	}
 	if (next_us == client->loop_state.timer_us) {

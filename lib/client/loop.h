@@ -24,6 +24,9 @@ int rlk_client_refusal(const struct redlock_client *client);
 /* Like rlk_client_refusal(), but first returns REDLOCK_EINVAL if an argument is invalid. */
 int rlk_resource_refusal(const struct redlock_client *client, const void *resource,
 			 size_t resource_len);
+/* Returns true if an event of a lock, a warning, or the result of an operation on the client has
+ * yet to reach the program. Until it has, the client neither closes nor lets the loop end. */
+bool rlk_client_owes_callback(const struct redlock_client *client);
 /* After redlock_client_unref(): keep the loop alive only if @busy is true or the client has work
  * to do. */
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);

@@ -66,6 +66,48 @@ RIG_TEST(closing_a_client_ends_its_drain, rig_3)
 	redlock_lock_free(held);
 }
 
+static void on_changed(struct redlock_client *client, int status,
+		       const struct redlock_report *report, void *changed)
+{
+	on_drained(client, status, report, changed);
+}
+
+static void change_nodes(struct drained *changed)
+{
+	const char *urls[] = {rig.urls[0], rig.urls[1], rig.urls[2]};
+
+	ck_assert_int_eq(redlock_client_set_nodes(rig.client, urls, 3, on_changed, changed, NULL),
+			 0);
+}
+
+static void drain_and_close(struct redlock_client *client, int status, const void *unused,
+			    void *drained)
+{
+	(void)status, (void)unused;
+	ck_assert_int_eq(redlock_client_drain(client, on_drained, drained), 0);
+	ck_assert_int_eq(redlock_client_close(client, NULL, NULL), 0);
+}
+
+static void change_and_close(struct redlock_client *client, int status, const void *unused,
+			     void *changed)
+{
+	(void)status, (void)unused;
+	change_nodes(changed);
+	ck_assert_int_eq(redlock_client_close(client, NULL, NULL), 0);
+}
+
+RIG_TESTS(an_operation_that_starts_just_before_the_close_completes, rig_3, 0, 2)
+{
+	redlock_close_cb start_and_close = _i == 0 ? drain_and_close : change_and_close;
+	struct drained last = {0};
+
+	ck_assert_int_eq(redlock_client_drain(rig.client, start_and_close, &last), 0);
+	ck_assert_int_eq(uv_run(&rig.loop, UV_RUN_DEFAULT), 0);
+	rig.client = NULL;
+	ck_assert_uint_eq(last.calls, 1);
+	ck_assert_int_eq(last.status, REDLOCK_ECLOSED);
+}
+
 RIG_TEST(a_semaphore_acquires_nothing_from_a_drained_client, rig_3)
 {
 	struct drained drained = {0};
@@ -317,4 +359,51 @@ RIG_TEST(a_loop_waits_for_the_release_of_a_node_until_its_timeout, rig_5_impatie
 	rig_go_on(1);
 	rig_until_gone(NAME);
 	redlock_lock_free(lock);
+}
+
+RIG_TEST(an_unreferenced_client_finishes_closing_while_a_node_hangs, rig_5_impatient)
+{
+	struct redlock_lock *lock = rig_held();
+	struct drained closed = {0};
+
+	redlock_client_unref(rig.client);
+	rig_hang(1);
+	redlock_lock_free(lock);
+	ck_assert_int_eq(uv_run(&rig.loop, UV_RUN_DEFAULT), 0);
+	ck_assert_int_eq(redlock_client_close(rig.client, on_drained, &closed), 0);
+	rig.client = NULL;
+	ck_assert_int_eq(uv_run(&rig.loop, UV_RUN_DEFAULT), 0);
+	ck_assert_uint_eq(closed.calls, 1);
+}
+
+RIG_TEST(a_loop_waits_for_a_change_of_nodes, rig_3)
+{
+	struct drained changed = {0};
+
+	change_nodes(&changed);
+	redlock_client_unref(rig.client);
+	ck_assert_int_eq(uv_run(&rig.loop, UV_RUN_DEFAULT), 0);
+	ck_assert_uint_eq(changed.calls, 1);
+}
+
+static void on_warning(struct redlock_client *client, const struct redlock_warning *warning,
+		       void *warned)
+{
+	(void)client, (void)warning;
+	*(bool *)warned = true;
+}
+
+RIG_TEST(a_loop_waits_for_a_warning_about_the_options, rig_3_alone)
+{
+	bool warned = false;
+
+	rig.options.tls_ca_file = "unused.pem";
+	rig.options.on_warning = on_warning;
+	rig.options.on_warning_data = &warned;
+	rig.client = rig_client();
+	redlock_client_unref(rig.client);
+	ck_assert_int_eq(uv_run(&rig.loop, UV_RUN_DEFAULT), 0);
+	ck_assert(warned);
+	close_sync(&rig.loop, rig.client);
+	rig.client = NULL;
 }
