@@ -144,6 +144,7 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell)
 		return REDLOCK_ENOMEM;
 	}
 	lock->user_releases = tell;
+	rlk_event_withdraw_lease(lock);
 	rlk_lock_run(lock, rlk_step(RLK_RELEASE, 0));
 	return 0;
 }
@@ -162,6 +163,7 @@ int rlk_lock_leave(struct rlk_lock *lock)
 	if (lock->state == RLK_IDLE) {
 		return REDLOCK_EEXPIRED;
 	}
+	rlk_event_withdraw_lease(lock);
 	rlk_lock_run(lock, rlk_step(RLK_LEAVE, 0));
 	return 0;
 }

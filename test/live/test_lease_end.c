@@ -1,5 +1,5 @@
-/* test_lease_end.c - the end of a lease: when it is capped, and as other threads see it. */
-#include "rig.h"
+/* test_lease_end.c - the end of a lease: capped, given up, and as other threads see it. */
+#include "blocking.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -50,6 +50,73 @@ RIG_TEST(an_owner_token_stays_readable_after_its_lease_has_expired, rig_3)
 	rig_acquire(next); /* This reuses the memory of the expired lease. */
 	ck_assert_str_eq(token, copy);
 	redlock_lock_free(next);
+	redlock_lock_free(lock);
+}
+
+/* ---- Notices that are already due ------------------------------------------------------------ */
+
+struct pair {
+	struct redlock_lock *locks[2];
+	bool leaves, notified;
+};
+
+static void give_up_both(struct redlock_lock *lock, int status, const struct redlock_report *report,
+			 void *data)
+{
+	struct pair *pair = data;
+
+	(void)status, (void)report;
+	ck_assert_msg(!pair->notified, "a notice arrived for a lease that was given up");
+	pair->notified = true;
+	for (size_t i = 0; i < 2; i++) {
+		lock = pair->locks[i];
+		ck_assert_int_eq(
+			pair->leaves ? redlock_leave(lock) : redlock_release(lock, NULL, NULL), 0);
+	}
+}
+
+RIG_TESTS(on_at_risk_is_not_called_after_a_release_or_leave, rig_3, 0, 2)
+{
+	struct pair pair = {.leaves = _i == 1};
+	struct redlock_lock_options options;
+
+	redlock_lock_options_init(&options);
+	options.at_risk_ms = rig.options.ttl_ms - 2000;
+	options.on_at_risk = give_up_both;
+	options.data = &pair;
+	for (size_t i = 0; i < 2; i++) {
+		pair.locks[i] = rig_lock_with(rig.client, i == 0 ? NAME : "other", &options);
+		rig_acquire(pair.locks[i]);
+	}
+	rig_until_heard(rig.client);
+	/* Both notices become due while the loop stands still. */
+	while (redlock_lock_validity_ms(pair.locks[1]) >= options.at_risk_ms) {
+		nap_ms(10);
+	}
+	loop_wait(&rig.loop, &pair.notified);
+	redlock_lock_free(pair.locks[0]);
+	redlock_lock_free(pair.locks[1]);
+	rig_do("DEL " NAME " other");
+}
+
+RIG_TEST(on_lost_is_not_called_after_the_release_of_a_supplied_token, rig_3)
+{
+	struct redlock_lock_options options;
+	struct outcome lost = {0}, released = {0};
+	struct redlock_lock *lock;
+
+	redlock_lock_options_init(&options);
+	options.ttl_ms = 500;
+	options.token = "token";
+	options.token_len = strlen(options.token);
+	options.on_lost = outcome_take;
+	options.data = &lost;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	rig_acquire_brief(lock);
+	nap_ms(options.ttl_ms);
+	ck_assert_int_eq(redlock_release(lock, outcome_take, &released), 0);
+	loop_wait_for(&rig.loop, &released);
+	ck_assert_uint_eq(lost.calls, 0);
 	redlock_lock_free(lock);
 }
 
