@@ -78,6 +78,8 @@ bool rlk_probe_waits(struct rlk_lock *lock)
 		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->cluster));
 	}
 	at_us = at_us < latest_us ? at_us : latest_us;
-	rlk_lock_wake_at(lock, at_us);
+	/* Timers run with an older reading of the clock, by which the round may not be over yet. An
+	 * alarm in the past would then fire forever. */
+	rlk_lock_wake_at(lock, now_us < at_us ? at_us : RLK_NEVER);
 	return now_us < at_us || now_us >= round->until_us;
 }

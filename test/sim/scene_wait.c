@@ -253,6 +253,22 @@ TEST(a_probe_node_that_hangs_costs_a_waiter_no_more_than_a_moment)
 	}
 }
 
+/* The timers run with the time at which the first of them fired, while the clock goes on. */
+TEST(a_probe_whose_round_ends_while_the_timers_run_does_not_spin)
+{
+	struct sim_lock *of_bob, *lock = alice_polls(&of_bob);
+	struct rlk_timer *alarm = &lock->core->alarm;
+	uint64_t fired_us;
+
+	scene_until(lock->core->acquiring.unasked != 0);
+	sim_pause(0);
+	sim_run(1 * MS);
+	lock->core->round.until_us = sim_client_now(alice);
+	fired_us = lock->core->round.until_us - 1;
+	alarm->fire(alarm, fired_us);
+	ck_assert_uint_gt(alarm->at_us, fired_us);
+}
+
 /* The second round, after a split vote, begins with the probe node. */
 TEST(an_acquire_that_tries_once_is_not_told_of_an_outage_where_one_node_hangs)
 {
