@@ -82,18 +82,21 @@ static void finish(struct rlk_operation *operation, int status, const struct red
 {
 	struct rlk_call *postponed = rlk_mutex_pop_postponed(operation->mutex);
 
-	if (status == 0) {
-		note_tokens(operation->mutex, report->fence);
-	}
 	set_error(operation, status, status != 0 ? report : NULL);
 	rlk_call_done(&operation->call, status); /* This may free the mutex. */
 	rlk_calls_run_all(postponed);
 }
 
 static void on_over(struct redlock_lock *lock, int status, const struct redlock_report *report,
-		    void *operation)
+		    void *data)
 {
+	struct rlk_operation *operation = data;
+
 	(void)lock;
+	if (status == 0) {
+		note_tokens(operation->mutex, report->fence);
+		operation->mutex->has_lease = true;
+	}
 	finish(operation, status, report);
 }
 
@@ -536,8 +539,8 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 static struct redlock_mutex *held_one(const struct redlock_mutex *mutex)
 {
 	struct redlock_mutex *own = rlk_thread_mutex(mutex);
-	bool held =
-		own != NULL && !rlk_blocking_is_forked(own->client) && redlock_lock_held(own->lock);
+	bool held = own != NULL && !rlk_blocking_is_forked(own->client) && own->has_lease &&
+		    redlock_lock_held(own->lock);
 
 	return held ? own : NULL;
 }
@@ -617,9 +620,13 @@ void redlock_mutex_set_data(struct redlock_mutex *mutex, void *data)
 	}
 }
 
+/* The mutexes behind a shared handle are freed one by one, so @mutex may outlast the others. */
 static struct redlock_mutex *handle_of(const struct redlock_mutex *mutex)
 {
-	return mutex == NULL || mutex->state != RLK_MUTEX_IN_USE ? NULL : mutex->handle;
+	bool in_use = mutex != NULL && mutex->state == RLK_MUTEX_IN_USE &&
+		      mutex->handle->state == RLK_MUTEX_IN_USE;
+
+	return in_use ? mutex->handle : NULL;
 }
 
 struct redlock_mutex *redlock_lock_mutex(const struct redlock_lock *lock)

@@ -72,6 +72,10 @@ struct redlock_mutex {
 	size_t token_len;
 	char token[REDLOCK_TOKEN_MAX + 1];
 
+	/* The lock has reported a lease, so it owes on_lost unless the lease is given up. A lease
+	 * that is granted but not reported yet does not count, because it can end silently. */
+	_Atomic bool has_lease;
+
 	/* See mutex_lease_end.c. */
 	bool has_callbacks; /* The program has set on_at_risk, on_lost or on_waiting. */
 	redlock_lock_cb on_at_risk, on_lost; /* The program's callbacks. */
@@ -108,6 +112,14 @@ static inline struct rlk_lock *rlk_mutex_core(const struct redlock_mutex *mutex)
 	struct redlock_lock *lock = rlk_lock_current(mutex->lock);
 
 	return lock == NULL ? NULL : &lock->core;
+}
+
+/* Returns true if the mutex is being detached, and on_lost is certain to free it later. That
+ * excludes an unreported adoption, and a lease that an earlier operation is about to release. */
+static inline bool rlk_mutex_may_keep_lease(const struct redlock_mutex *mutex)
+{
+	return mutex->state == RLK_MUTEX_DETACHING && mutex->has_lease &&
+	       mutex->adoption % 2 == 0 && mutex->releases == 0;
 }
 
 /* An operation on a mutex, such as locking it. */
@@ -182,7 +194,7 @@ void rlk_mutex_forget_lease(struct redlock_mutex *mutex);
 bool rlk_mutex_revoke_adoption(struct redlock_mutex *mutex);
 /* Call rlk_mutex_revoke_adoption() for all mutexes of a client that is about to close. */
 void rlk_mutexes_revoke_adoptions(struct redlock_client *client);
-/* On the client's thread: move a DETACHING mutex that has a lease to DETACHED, and return true.
+/* On the client's thread: move a DETACHING mutex that keeps a lease to DETACHED, and return true.
  * Move any other mutex to FREED, which releases its lease. */
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex);
 /* Free the lock of the mutex @data and set FREED. The signature suits rlk_blocking_alone(). */
@@ -190,8 +202,6 @@ void rlk_mutex_free_lock(void *data);
 
 /* ---- mutex_postpone.c ------------------------------------------------------------------------ */
 
-/* Returns true if the lease has expired or been lost, but on_lost has not been called yet. */
-bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex);
 /* Returns true if @operation cannot begin yet. It is then run again later. */
 bool rlk_mutex_postpone(struct rlk_operation *operation);
 /* Remove the postponed operations from the mutex, for rlk_calls_run_all(). */

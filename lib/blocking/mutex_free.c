@@ -76,14 +76,11 @@ static void on_free_done(struct rlk_call *call)
 	rlk_mutex_drop(mutex);
 }
 
-/* Returns true if the mutex keeps its lease. It cannot keep an unreported adoption, or a lease that
- * an earlier operation is about to release. */
+/* Returns true if the mutex keeps its lease. */
 static bool free_in_background(struct redlock_mutex *mutex)
 {
 	bool held = redlock_lock_held(mutex->lock);
-	bool keeps_lease = mutex->state == RLK_MUTEX_DETACHING && held &&
-			   atomic_load(&mutex->adoption) % 2 == 0 &&
-			   atomic_load(&mutex->releases) == 0;
+	bool keeps_lease = held && rlk_mutex_may_keep_lease(mutex);
 	int status;
 
 	/* Do not wake the client's thread only to free memory. */

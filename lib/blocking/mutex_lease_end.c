@@ -46,6 +46,7 @@ static bool complete_watches(struct redlock_mutex *mutex, bool all, int status)
 
 void rlk_mutex_forget_lease(struct redlock_mutex *mutex)
 {
+	mutex->has_lease = false;
 	mutex->risk_unreported = false;
 	if (mutex->loss != 0) {
 		free(mutex->loss_text);
@@ -93,6 +94,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 	struct redlock_mutex *mutex = lock->mutex;
 	bool detached = mutex->state == RLK_MUTEX_DETACHED;
 
+	mutex->has_lease = false;
 	save_loss(mutex, status, report);
 	complete_watches(mutex, true, status);
 	rlk_calls_run_all(rlk_mutex_pop_postponed(mutex));
@@ -116,15 +118,6 @@ void rlk_mutex_listen(struct redlock_mutex *mutex)
 	lock->cb[RLK_LOST] = on_lost;
 }
 
-/* Unlike redlock_lock_held(), this remains true until on_lost is called. */
-static bool has_lease(const struct redlock_mutex *mutex)
-{
-	const struct rlk_lock *core = rlk_mutex_core(mutex);
-
-	return core != NULL &&
-	       (atomic_load(&core->valid_until_us) != 0 || rlk_mutex_loss_is_due(mutex));
-}
-
 /* Returns true if the lease has been renewed since the last on_at_risk. */
 static bool is_renewed(const struct redlock_mutex *mutex)
 {
@@ -140,7 +133,7 @@ void rlk_mutex_watch(struct redlock_mutex *mutex, struct rlk_watch *watch)
 	if (watch->until_at_risk && mutex->risk_unreported && !is_renewed(mutex)) {
 		mutex->risk_unreported = false;
 		watch->done(watch, 0);
-	} else if (!has_lease(mutex)) {
+	} else if (!mutex->has_lease) {
 		watch->done(watch, mutex->loss == REDLOCK_ELOST ? REDLOCK_ELOST : REDLOCK_EEXPIRED);
 	} else {
 		watch->next = mutex->watches;
@@ -189,7 +182,7 @@ void rlk_mutex_free_lock(void *data)
 bool rlk_mutex_finish_free(struct redlock_mutex *mutex)
 {
 	rlk_mutex_revoke_adoption(mutex);
-	if (mutex->state == RLK_MUTEX_DETACHING && has_lease(mutex)) {
+	if (rlk_mutex_may_keep_lease(mutex)) {
 		mutex->state = RLK_MUTEX_DETACHED;
 		return true;
 	}

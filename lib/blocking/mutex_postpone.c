@@ -16,7 +16,8 @@
 
 /* ---- Postponed operations -------------------------------------------------------------------- */
 
-bool rlk_mutex_loss_is_due(const struct redlock_mutex *mutex)
+/* Returns true if the lease has expired or been lost, but on_lost has not been called yet. */
+static bool is_loss_due(const struct redlock_mutex *mutex)
 {
 	const struct rlk_lock *core = rlk_mutex_core(mutex);
 
@@ -28,7 +29,7 @@ bool rlk_mutex_postpone(struct rlk_operation *operation)
 	struct redlock_mutex *mutex = operation->mutex;
 	struct rlk_call **at = &mutex->postponed;
 
-	if (!mutex->releasing && !rlk_mutex_loss_is_due(mutex)) {
+	if (!mutex->releasing && !is_loss_due(mutex)) {
 		return false;
 	}
 	while (*at != NULL) {

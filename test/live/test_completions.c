@@ -560,3 +560,33 @@ RIG_TEST(what_makes_no_sense_is_refused, rig_completions)
 	redlock_mutex_free(for_threads);
 	finish();
 }
+
+/* ---- A lease that is granted, but not reported yet ------------------------------------------- */
+
+/* Operations that one callback starts run one after the other, before any result is reported. */
+static void hand_over_and_watch(struct redlock_lock *lock, int status,
+				const struct redlock_report *report, void *heir)
+{
+	(void)status, (void)report;
+	redlock_mutex_start(heir, REDLOCK_LOCK, 60000, NULL, NULL);
+	redlock_mutex_start(redlock_lock_mutex(lock), REDLOCK_UNLOCK, 0, NULL, NULL);
+	start(heir, REDLOCK_UNTIL_LOST, heir);
+}
+
+/* Such a lease can end without on_lost, and nothing else would complete the watch. */
+RIG_TEST(a_watch_does_not_wait_for_a_lease_that_is_not_reported_yet, rig_completions)
+{
+	struct redlock_mutex *heir = mutex_of(client), *holder;
+	struct redlock_lock_options options;
+
+	redlock_lock_options_init(&options);
+	options.at_risk_ms = rig.options.ttl_ms;
+	options.on_at_risk = hand_over_and_watch;
+	options.data = heir;
+	holder = mutex_with(client, &options);
+	ck_assert_int_eq(redlock_mutex_lock(holder, 60000, NULL), 0);
+	expect(heir, REDLOCK_EEXPIRED);
+	redlock_mutex_free(holder);
+	redlock_mutex_free(heir);
+	finish();
+}

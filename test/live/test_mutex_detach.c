@@ -1,4 +1,5 @@
 /* test_mutex_detach.c - a mutex that is held stays held, though its program has let go of it. */
+#include <redlock/completions.h>
 #include <stdlib.h>
 
 #include "blocking.h"
@@ -146,6 +147,96 @@ RIG_TEST(a_mutex_may_be_detached_in_its_callback, rig_3)
 	until_left(client, 0);
 	ck_assert(end.kept);
 	ck_assert_int_eq(end.count, 1);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+}
+
+static void unlock_and_detach(struct redlock_lock *lock, int status,
+			      const struct redlock_report *report, void *end)
+{
+	ck_assert_int_eq(
+		redlock_mutex_start(redlock_lock_mutex(lock), REDLOCK_UNLOCK, 0, NULL, NULL), 0);
+	detach_it(lock, status, report, end);
+	on_end(lock, status, report, end);
+}
+
+static void until_counted(const struct end *end)
+{
+	while (end->count == 0) {
+		nap_ms(5);
+	}
+}
+
+RIG_TEST(a_mutex_that_is_about_to_be_unlocked_is_not_kept, rig_3)
+{
+	struct redlock_blocking *client = opened();
+	struct redlock_lock_options options;
+	struct end end = {0};
+
+	redlock_lock_options_init(&options);
+	options.at_risk_ms = rig.options.ttl_ms;
+	options.on_at_risk = unlock_and_detach;
+	options.data = &end;
+	end.mutex = mutex_with(client, &options);
+	ck_assert_int_eq(redlock_mutex_start(end.mutex, REDLOCK_LOCK, 60000, NULL, NULL), 0);
+	until_counted(&end);
+	ck_assert(!end.kept);
+	until_left(client, 0);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+}
+
+static struct redlock_mutex *holder;
+
+/* The extension finds that this lease has expired, and the release hands another lease over. The
+ * on_lost of the first is therefore called before the second is reported. */
+static void expire_and_hand_over(struct redlock_lock *lock, int status,
+				 const struct redlock_report *report, void *data)
+{
+	(void)status, (void)report, (void)data;
+	while (redlock_lock_held(lock)) {
+		nap_ms(5);
+	}
+	ck_assert_int_eq(
+		redlock_mutex_start(redlock_lock_mutex(lock), REDLOCK_EXTEND, 0, NULL, NULL), 0);
+	ck_assert_int_eq(redlock_mutex_start(holder, REDLOCK_UNLOCK, 0, NULL, NULL), 0);
+}
+
+static void detach_waiter(struct redlock_lock *lock, int status,
+			  const struct redlock_report *report, void *data)
+{
+	struct end *end = data;
+	bool held = redlock_mutex_held(end->mutex);
+
+	detach_it(lock, status, report, end);
+	ck_assert(end->kept == held);
+	on_end(lock, status, report, end);
+}
+
+/* If that lease expired or the client were closed first, no on_lost would ever free the mutex. */
+RIG_TEST(a_mutex_whose_lease_is_not_reported_yet_is_not_kept, rig_3)
+{
+	struct redlock_blocking *client = opened();
+	struct redlock_lock_options options;
+	struct redlock_mutex *trigger;
+	struct end end = {0}, unused = {0};
+
+	holder = mutex_of(client);
+	redlock_lock_options_init(&options);
+	options.max_hold_ms = 10000; /* The handover needs no extension then. */
+	options.on_lost = on_end;
+	options.data = &unused;
+	end.mutex = mutex_with(client, &options);
+	options.ttl_ms = 500;
+	options.on_at_risk = expire_and_hand_over;
+	options.on_lost = detach_waiter;
+	options.data = &end;
+	ck_assert_int_eq(redlock_mutex_new(&trigger, client, "x", 1, &options), 0);
+	ck_assert_int_eq(redlock_mutex_lock(holder, 60000, NULL), 0);
+	ck_assert_int_eq(redlock_mutex_start(end.mutex, REDLOCK_LOCK, 60000, NULL, NULL), 0);
+	ck_assert_int_eq(redlock_mutex_lock(trigger, 60000, NULL), 0);
+	until_counted(&end);
+	ck_assert(!end.kept);
+	redlock_mutex_free(trigger);
+	redlock_mutex_free(holder);
 	ck_assert_int_eq(redlock_blocking_close(client), 0);
 }
 

@@ -267,3 +267,50 @@ RIG_TEST(mutexes_are_freed_while_their_client_is_closed, rig_3)
 		redlock_mutex_free(last);
 	}
 }
+
+/* ---- A callback during the free -------------------------------------------------------------- */
+
+static _Atomic bool may_wait_for_free, waits_for_free;
+
+static void wait_for_free(struct redlock_lock *lock, int status,
+			  const struct redlock_report *report, void *data)
+{
+	uint64_t end_ms = loop_clock_ms() + LOOP_DEADLINE_MS;
+
+	(void)status, (void)report, (void)data;
+	while (may_wait_for_free && redlock_lock_mutex(lock) != NULL) {
+		ck_assert_uint_lt(loop_clock_ms(), end_ms);
+		waits_for_free = true;
+		nap_ms(5);
+	}
+}
+
+static void *try_in_vain(void *mutex)
+{
+	ck_assert_int_eq(redlock_mutex_lock(mutex, 0, NULL), REDLOCK_EHELD);
+	return NULL;
+}
+
+RIG_TEST(a_callback_cannot_reach_a_shared_mutex_that_is_being_freed, rig_3)
+{
+	struct redlock_blocking *client = opened();
+	struct redlock_lock_options options;
+	struct redlock_mutex *mutex;
+	pthread_t other;
+
+	redlock_lock_options_init(&options);
+	options.per_thread = true;
+	options.at_risk_ms = rig.options.ttl_ms; /* After the acquire, and after each extension. */
+	options.on_at_risk = wait_for_free;
+	mutex = mutex_with(client, &options);
+	ck_assert_int_eq(redlock_mutex_lock(mutex, 60000, NULL), 0);
+	ck_assert_int_eq(pthread_create(&other, NULL, try_in_vain, mutex), 0);
+	pthread_join(other, NULL);
+	may_wait_for_free = true;
+	ck_assert_int_eq(redlock_mutex_extend(mutex, NULL), 0);
+	while (!waits_for_free) {
+		nap_ms(5);
+	}
+	redlock_mutex_free(mutex);
+	ck_assert_int_eq(redlock_blocking_close(client), 0);
+}
