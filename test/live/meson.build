@@ -28,7 +28,16 @@ by_server = ['acl', 'commands_vs_sim', 'data_loss_signs', 'durable_servers', 'ea
   'history_vs_sim', 'login', 'queue_acl', 'restart_guard_vs_sim', 'shared', 'term_vs_sim',
   'without_scripts', 'without_scripts_handover']
 
+# What the random drivers of the two APIs share.
+seeds_dep = declare_dependency(
+  link_with: static_library('live_seeds', 'seeds.c', 'random_world.c',
+    dependencies: live_support_dep,
+    override_options: unoptimized),
+  dependencies: live_support_dep)
+
 needs = {
+  'random_calls': {'dependencies': seeds_dep},
+  'mutex_random': {'dependencies': seeds_dep},
   'restart_guard_vs_sim': {'dependencies': twin_dep},
   'history_vs_sim': {'dependencies': twin_dep},
   'term_vs_sim': {'dependencies': twin_dep},
