@@ -46,6 +46,7 @@ wheel        self-contained Python wheels, tested with each Python version in De
 commands     mutants of the commands that the library sends to servers
 promises     mutants of the language packages, which the conformance suite must detect
 forks        1,000 forks at random moments over TLS, in C and in Python
+calls        2,000 new seeds of random calls to each C API, under the sanitizers
 valgrind     the simulator in valgrind
 processors   unit and sim on 32-bit ARM, on s390x, and with musl
 chaos        soak tests: clients compete for locks while servers and the network fail
@@ -143,12 +144,18 @@ check_release()
 		-Dtests=disabled || true
 }
 
+# sanitized_build DIR TARGET...
+sanitized_build()
+{
+	export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
+	step "gcc with ASan and UBSan" build_in "$1" gcc "${@:2}" -- -Db_sanitize=address,undefined \
+		-Dc_args=-fno-sanitize-recover=all -Dbench=disabled -Dexamples=disabled
+}
+
 check_sanitizers()
 {
 	local dir=$checks_home/sanitizers
-	export UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1
-	if step "gcc with ASan and UBSan" build_in "$dir" gcc for unit fuzz sim live hostile cluster -- -Db_sanitize=address,undefined \
-		-Dc_args=-fno-sanitize-recover=all -Dbench=disabled -Dexamples=disabled; then
+	if sanitized_build "$dir" for unit fuzz sim live hostile cluster; then
 		meson_tests "$dir" testlog --num-processes "$test_processes" --suite unit --suite fuzz --suite sim \
 			--suite live --suite hostile --suite cluster
 	fi
@@ -164,6 +171,19 @@ check_threads()
 	done
 	if step "gcc with TSan" build_in "$dir" gcc "${targets[@]}" -- -Db_sanitize=thread; then
 		TSAN_OPTIONS=halt_on_error=1 meson_tests "$dir" testlog "${names[@]}"
+	fi
+}
+
+check_calls()
+{
+	local dir=$checks_home/sanitizers
+	local -x RANDOM_SEED=$EPOCHSECONDS RANDOM_SEEDS=2000
+	if sanitized_build "$dir" test/live/test_live_{random_calls,mutex_random}; then
+		meson_tests "$dir" testlog -t 0 'live random_calls' 'live mutex_random'
+	fi
+	dir=$checks_home/threads
+	if step "gcc with TSan" build_in "$dir" gcc test/live/test_live_mutex_random -- -Db_sanitize=thread; then
+		TSAN_OPTIONS=halt_on_error=1 meson_tests "$dir" testlog -t 0 'live mutex_random'
 	fi
 }
 
