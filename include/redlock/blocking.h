@@ -457,13 +457,14 @@ redlock_semaphore_mutex(const struct redlock_semaphore *semaphore);
  *
  * If the mutex is held, the client keeps it. The client continues to renew the lease if auto_renew
  * is set, and to call on_at_risk and on_lost. It frees the mutex when the lease expires or is lost,
- * or when the client is closed. If the mutex is not held, the call is equivalent to
- * redlock_mutex_free().
+ * or when the client is closed. If the mutex is not held, or a REDLOCK_UNLOCK has been started, the
+ * call is equivalent to redlock_mutex_free().
  *
  * Returns true if the client keeps the mutex. In that case, on_lost is the last callback and is
  * called exactly once, possibly before this function returns. After a return value of false, no
  * further callback is called. For a mutex without callbacks, the function does not wait for the
- * client's thread, and returns whether the mutex is held at the time of the call.
+ * client's thread, and returns whether the mutex is held at the time of the call. With per_thread,
+ * on_lost is called once for the lease of each thread.
  */
 REDLOCK_API bool redlock_mutex_detach(struct redlock_mutex *mutex);
 

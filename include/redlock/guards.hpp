@@ -23,13 +23,13 @@ template <> struct seen_by_guards<unique_lock> {
 
 // The standard guards unlock in their destructors, where an exception would terminate the program.
 // A guard of a redlock::unique_lock therefore uses its lockable base class, whose unlock() never
-// throws.
+// throws. In a std::scoped_lock, this applies only if the first mutex is a redlock::unique_lock.
 namespace std
 {
 
 template <> class lock_guard<redlock::unique_lock> : public lock_guard<redlock::lockable>
 {
-    public:
+      public:
 	typedef redlock::unique_lock mutex_type;
 	using lock_guard<redlock::lockable>::lock_guard;
 };
@@ -38,7 +38,7 @@ template <> class unique_lock<redlock::unique_lock> : public unique_lock<redlock
 {
 	typedef unique_lock<redlock::lockable> base;
 
-    public:
+      public:
 	typedef redlock::unique_lock mutex_type;
 	using base::base;
 	unique_lock() = default;
@@ -55,7 +55,7 @@ template <> class unique_lock<redlock::unique_lock> : public unique_lock<redlock
 #ifdef __cpp_lib_scoped_lock
 template <> class scoped_lock<redlock::unique_lock> : public scoped_lock<redlock::lockable>
 {
-    public:
+      public:
 	typedef redlock::unique_lock mutex_type;
 	using scoped_lock<redlock::lockable>::scoped_lock;
 };
@@ -65,7 +65,7 @@ class scoped_lock<redlock::unique_lock, Second, More...>
     : public scoped_lock<redlock::lockable, typename redlock::seen_by_guards<Second>::type,
 			 typename redlock::seen_by_guards<More>::type...>
 {
-    public:
+      public:
 	using scoped_lock<redlock::lockable, typename redlock::seen_by_guards<Second>::type,
 			  typename redlock::seen_by_guards<More>::type...>::scoped_lock;
 };

@@ -29,7 +29,7 @@ class resources
 	using if_view = typename std::enable_if<std::is_same<Type, std::string_view>::value>::type;
 #endif
 
-    public:
+      public:
 	resources(const char *name) : names_(1, name)
 	{
 	}
@@ -63,7 +63,7 @@ class resources
 		return all;
 	}
 
-    private:
+      private:
 	std::vector<std::string> names_;
 };
 
@@ -87,7 +87,7 @@ struct semaphore {
 // unlock() in their destructors, so the unlock() of this class never throws.
 class lockable
 {
-    public:
+      public:
 	lockable(const lockable &) = delete;
 	lockable &operator=(const lockable &) = delete;
 
@@ -129,7 +129,7 @@ class lockable
 			redlock_mutex_unlock(handle_, nullptr);
 	}
 
-    protected:
+      protected:
 	lockable() = default;
 	~lockable() = default;
 	bool take(uint64_t wait_ms)
@@ -170,7 +170,7 @@ class lockable
 // through its own std::lock_guard.
 class unique_lock : public lockable
 {
-    public:
+      public:
 	// Creates an empty lock, for example as a class member that is assigned later. An empty
 	// lock has no resource and can only be assigned to. A moved-from lock is also empty.
 	unique_lock() noexcept = default;
@@ -353,8 +353,8 @@ class unique_lock : public lockable
 	}
 	// Gives up the lock without releasing it, so that no other client can acquire it until the
 	// lease expires. Use it after a job that other machines must not repeat right away. Returns
-	// the owner token, with which another process can take over the lease. Permits do not
-	// support this function. See redlock_leave().
+	// the owner token, with which another process can take over the lease. Readers and permits
+	// do not support this function. See redlock_leave().
 	std::string leave()
 	{
 		std::string left = token();
@@ -371,7 +371,7 @@ class unique_lock : public lockable
 		return leave();
 	}
 
-    private:
+      private:
 	void begin(const lock_options &) = delete; // A permit takes redlock::semaphore_options.
 	void begin(std::try_to_lock_t)
 	{

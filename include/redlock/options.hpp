@@ -102,7 +102,7 @@ struct client_functions {
 };
 
 // The handlers in the options of a lock or a permit, which may be lambdas with captures. They
-// replace the callbacks of redlock_lock_new(), and a lock cannot have both handlers and C
+// replace the callbacks in redlock_lock_options(3), and a lock cannot have both handlers and C
 // callbacks.
 //
 //	options.when_lost = [&](const redlock::event &loss) { stop(loss.text()); };
@@ -110,7 +110,8 @@ struct client_functions {
 // Handlers run on the client's thread and must not block. They may call the lock's owns_lock(),
 // validity(), fence() and cancel(), and they may destroy the lock. No handler is called after the
 // lock has been destroyed: if another thread destroys it, the destructor waits for a running
-// handler to return.
+// handler to return. Therefore, a handler that takes one of the program's own mutexes deadlocks if
+// a thread holds that mutex while it destroys the lock or calls unlock().
 //
 // If a handler throws, the exception is stored and rethrown where the program can catch it: by the
 // lock's extend() or unlock(), or by lock() and its variants when they fail to acquire the lock.

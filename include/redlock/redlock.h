@@ -293,8 +293,8 @@ REDLOCK_API int redlock_extend(struct redlock_lock *lock, redlock_lock_cb cb, vo
 /**
  * Releases the lock.
  *
- * From the moment of the call, redlock_lock_held() returns false and on_lost is no longer called.
- * @cb may be NULL.
+ * Once the call has returned 0, redlock_lock_held() returns false, and neither on_at_risk nor
+ * on_lost is called. @cb may be NULL.
  *
  * Each node deletes the key if it still contains this lock's owner token. The operation completes
  * when a quorum has answered and it is clear whether the lease was still valid, which takes at most
@@ -483,8 +483,8 @@ REDLOCK_API int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_
  * Gives up the lease without releasing it, so that another process can take it over.
  *
  * The lease remains on the nodes until it expires, but this process no longer holds it. After the
- * call, redlock_lock_held() returns false, on_lost is not called, and neither redlock_lock_free()
- * nor redlock_client_close() releases the lease.
+ * call, redlock_lock_held() returns false, on_at_risk and on_lost are not called, and neither
+ * redlock_lock_free() nor redlock_client_close() releases the lease.
  *
  * Before you call this function, get the owner token with redlock_lock_token() and pass it to the
  * other process. That process creates a lock with this token (see redlock_lock_options(3)). It then
@@ -527,9 +527,9 @@ REDLOCK_API int redlock_client_drain(struct redlock_client *client, redlock_clos
 /**
  * Allows uv_run() to return while the client is idle.
  *
- * This is the equivalent of uv_unref() for a client. A client is idle when it holds no lock and has
- * no operation in progress. A node that hangs delays the return of uv_run() by at most one node
- * timeout.
+ * This is the equivalent of uv_unref() for a client. A client is idle when it holds no lock, is not
+ * closing, and has no operation in progress, not even a change of nodes. A node that hangs delays
+ * the return of uv_run() by at most one node timeout.
  *
  * Before it closes the loop, the program must still close the client and run the loop until the
  * client is closed. If @client is NULL, the function does nothing.
