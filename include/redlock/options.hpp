@@ -83,7 +83,7 @@ typedef std::function<void(const event &)> handler;
 typedef std::function<void(const char *line)> line_handler;
 typedef std::function<int(const char *address, redlock_credentials *answer)> login_handler;
 
-// The handlers in the options of a client. Each one replaces a callback of redlock_client_new(),
+// The handlers in the options of a client. Each one replaces a callback in redlock_options(3),
 // and may be a lambda with captures.
 //
 // Handlers run on the client's thread and must not block. If one throws, the exception is
@@ -125,7 +125,7 @@ struct lock_functions {
 	handler when_waiting = nullptr;
 };
 
-// The options of a client, initialized to their defaults. See redlock_client_new().
+// The options of a client, initialized to their defaults. See redlock_options(3).
 struct options : redlock_options, client_functions {
 	options()
 	{
@@ -133,7 +133,7 @@ struct options : redlock_options, client_functions {
 	}
 };
 
-// The options of a lock, initialized to their defaults. See redlock_lock_new().
+// The options of a lock, initialized to their defaults. See redlock_lock_options(3).
 struct lock_options : redlock_lock_options, lock_functions {
 	lock_options()
 	{

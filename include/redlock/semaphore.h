@@ -48,7 +48,7 @@ typedef void (*redlock_semaphore_cb)(struct redlock_semaphore *semaphore, int st
 				     const struct redlock_report *report, void *data);
 
 /* Options for a semaphore. Initialize the struct with redlock_semaphore_options_init(), then set
- * the members that you need. They have the same meaning as the options of redlock_lock_new(). */
+ * the members that you need. They have the same meaning as in redlock_lock_options(3). */
 struct redlock_semaphore_options {
 	/* Set by redlock_semaphore_options_init(). Do not change it. */
 	size_t size;
