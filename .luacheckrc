@@ -11,7 +11,7 @@ not_globals = {'debug', 'dofile', 'io', 'loadfile', 'module', 'os', 'package', '
 max_line_length = 100
 max_cyclomatic_complexity = 10
 
--- These scripts keep their released text, and so their digests, or share parts with ones that do.
+-- These scripts keep their released structure, or share parts with ones that do.
 -- Each is limited to the complexity that it has, including its parts. 211 is an unused variable, and
 -- 421 and 431 are shadowed ones.
 local function allow(name, complexity, ignore)

@@ -93,7 +93,7 @@ awk '/^```$/ { shown = 0 } shown; /^```c lock.c$/ { shown = 1 }' README.md >lock
 libdir=$(dirname "$(find "$work/root" -name libredlock.so)")
 sed -i "s,^prefix=,&$work/root," "$libdir/pkgconfig/redlock.pc"
 PKG_CONFIG_PATH=$libdir/pkgconfig LD_LIBRARY_PATH=$libdir \
-	quietly sh -ec "$(sed -n '/^```console run$/,/^```$/s/^\$ //p' README.md)"
+	quietly sh -ec "$(sed -n '/^...console run$/,/^...$/s/^\$ //p' README.md)"
 holds "the README's program takes a lock" "$(grep -c '^acquired' "$work/log")" = 1
 
 ask 1 set mine kept >/dev/null

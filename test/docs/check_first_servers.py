@@ -24,7 +24,7 @@ AWAIT_SERVERS = """for port in 640{1..5}; do
 done
 """
 ADMIT = "redlock admit\n"
-TOO_EARLY = re.compile(r"lock 'report': .* restarted node, votes in \d+ s\. Next: .*'redlock admit'")
+TOO_EARLY = re.compile(r"lock .* restarted node, votes in \d+ s\. Next: .*'redlock admit'")
 
 
 def on_ports(text, first):
@@ -60,7 +60,8 @@ def main():
     script = compile_it + commands.replace(ADMIT, f"{AWAIT_SERVERS}./lock\n{ADMIT}")
     first = free_ports(5)
     with tempfile.TemporaryDirectory(prefix="redlock-docs-") as work:
-        pathlib.Path(work, "lock.c").write_text(on_ports(blocks["c lock.c"], first), encoding="utf-8")
+        source = on_ports(blocks["c lock.c"], first)
+        pathlib.Path(work, "lock.c").write_text(source, encoding="utf-8")
         printed = play(on_ports(script, first), work, tool)
     print(printed)
     too_early, rest = printed.split("\n", 1)

@@ -11,7 +11,8 @@ local left = redis.call('PTTL', KEYS[1])
 -- reported as -1 if it never expires, and as -2 otherwise.
 if type(owner) == 'table' then
   if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end
-  return {0, left == -1 and '-1 0 1' or '-2 0 1'}
+  if left == -1 then return {0, '-1 0 1'} end
+  return {0, '-2 0 1'}
 end
 
 -- The queue outlives the lock, because waiting clients return when the lock must have expired. Its
