@@ -28,7 +28,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(351184)
+	m.___stack_pointer = i32(0x55c00)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -264,7 +264,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -274,9 +274,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(85892)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(85940)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -286,8 +286,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(85892)))
-				t13 := int32(load32(mem, uint64(uint32(i32(85872)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(85940)))
+				t13 := int32(load32(mem, uint64(uint32(i32(85920)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -386,7 +386,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -409,13 +409,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -603,7 +603,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -648,7 +648,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -921,17 +921,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(46596), v9)
+									t30 := m._strncasecmp(t29, i32(46634), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(46138), v9)
+									t31 := m._strncasecmp(v7, i32(46176), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(46594), v9)
+									t32 := m._strncasecmp(v7, i32(46632), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -986,7 +986,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -999,7 +999,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										store32(mem, uint64(uint32(v0))+4, uint32(i32(2)))
 										t47 := int32(load32(mem, uint64(uint32(v6))+28))
 										store32(mem, uint32(v1), uint32(t47))
-										_ = m._snprintf(v2, i32(128), i32(35408), v1)
+										_ = m._snprintf(v2, i32(128), i32(35446), v1)
 										mem = m.memory
 										t49 := int32(load32(mem, uint64(uint32(v1))+4))
 										t50 := int32(load32(mem, uint64(uint32(v0))+148))
@@ -1032,10 +1032,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(52837), i32(50276), i32(436), i32(29741))
+												m.___assert_fail(i32(52834), i32(50273), i32(436), i32(29779))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1069,7 +1069,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(56997), i32(50276), i32(629), i32(32080))
+													m.___assert_fail(i32(56994), i32(50273), i32(629), i32(32118))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1092,7 +1092,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(54920), i32(50276), i32(484), i32(41162))
+														m.___assert_fail(i32(54917), i32(50273), i32(484), i32(41200))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1207,13 +1207,13 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
 											}
 										l32:
-											m.___redisSetError(v0, i32(5), i32(17238))
+											m.___redisSetError(v0, i32(5), i32(17276))
 											mem = m.memory
 											store32(mem, uint64(uint32(v0))+208, uint32(v2))
 											t102 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -1242,10 +1242,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(46596))
+											t107 := m._strcasecmp(v12, i32(46634))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(46594))
+												t109 := m._strcasecmp(v12, i32(46632))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1345,7 +1345,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1362,7 +1362,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(54502), i32(50276), i32(506), i32(41162))
+												m.___assert_fail(i32(54499), i32(50273), i32(506), i32(41200))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1381,7 +1381,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(52905), i32(50276), i32(517), i32(41162))
+											m.___assert_fail(i32(52902), i32(50273), i32(517), i32(41200))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1430,10 +1430,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1519,7 +1519,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1661,10 +1661,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(52837), i32(50276), i32(436), i32(29741))
+				m.___assert_fail(i32(52834), i32(50273), i32(436), i32(29779))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1745,10 +1745,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(52837), i32(50276), i32(436), i32(29741))
+					m.___assert_fail(i32(52834), i32(50273), i32(436), i32(29779))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1856,7 +1856,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(65125), i32(50276), i32(727), i32(49676))
+			m.___assert_fail(i32(65163), i32(50273), i32(727), i32(49714))
 			panic("unreachable")
 		}
 		{
@@ -2091,10 +2091,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(52837), i32(50276), i32(436), i32(29741))
+			m.___assert_fail(i32(52834), i32(50273), i32(436), i32(29779))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2174,10 +2174,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(52837), i32(50276), i32(436), i32(29741))
+					m.___assert_fail(i32(52834), i32(50273), i32(436), i32(29779))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2364,7 +2364,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(65125), i32(50276), i32(762), i32(42466))
+			m.___assert_fail(i32(65163), i32(50273), i32(762), i32(42504))
 			panic("unreachable")
 		}
 		{
@@ -2467,7 +2467,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2562,7 +2562,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(85872)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(85920)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2630,12 +2630,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2645,10 +2645,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(53106), i32(50097), i32(695), i32(35482))
+				m.___assert_fail(i32(53103), i32(50094), i32(695), i32(35520))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2697,27 +2697,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2752,7 +2752,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2764,7 +2764,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2775,11 +2775,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(85944)))
+		store32(mem, uint32(v2), uint32(i32(85992)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(85916))
+		t4 := m._redisReaderCreateWithFunctions(i32(85964))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -2925,9 +2925,9 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			l11:
 				store32(mem, uint64(uint32(v2))+4, uint32(i32(5)))
 				mem[uint64(uint32(v2))+21] = byte(i32(0))
-				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+				t19 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 				store64(mem, uint64(uint32(v2))+8, uint64(t19))
-				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+				t20 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 				store64(mem, uint32(v2+i32(13)), uint64(t20))
 				goto l1
 			}
@@ -3153,9 +3153,9 @@ func (m *Module) _redisBufferWrite(v0, v1 int32) int32 {
 	l16:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 		store64(mem, uint64(uint32(v0))+8, uint64(t27))
-		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+		t28 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 		store64(mem, uint32(v0+i32(13)), uint64(t28))
 	}
 l8:
@@ -3380,9 +3380,9 @@ func (m *Module) _redisAppendFormattedCommand(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(5)))
 		mem[uint32(v0+i32(21))] = byte(i32(0))
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 		store64(mem, uint64(uint32(v0))+8, uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 		store64(mem, uint32(v0+i32(13)), uint64(t3))
 		return i32(-1)
 	}
@@ -3393,7 +3393,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3414,7 +3414,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3433,7 +3433,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3473,10 +3473,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(53241), i32(50097), i32(137), i32(29835))
+	m.___assert_fail(i32(53238), i32(50094), i32(137), i32(29873))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(54762), i32(50097), i32(164), i32(29835))
+	m.___assert_fail(i32(54759), i32(50094), i32(164), i32(29873))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3486,7 +3486,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3498,7 +3498,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3543,14 +3543,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(54762), i32(50097), i32(196), i32(0x7444))
+	m.___assert_fail(i32(54759), i32(50094), i32(196), i32(29802))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3581,7 +3581,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(54762), i32(50097), i32(216), i32(29782))
+	m.___assert_fail(i32(54759), i32(50094), i32(216), i32(29820))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3592,7 +3592,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3601,7 +3601,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3644,14 +3644,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(54762), i32(50097), i32(253), i32(29854))
+	m.___assert_fail(i32(54759), i32(50094), i32(253), i32(29892))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3681,14 +3681,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(54762), i32(50097), i32(271), i32(29819))
+	m.___assert_fail(i32(54759), i32(50094), i32(271), i32(29857))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3724,14 +3724,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(54762), i32(50097), i32(291), i32(29802))
+	m.___assert_fail(i32(54759), i32(50094), i32(291), i32(29840))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3747,7 +3747,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3763,7 +3763,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3823,7 +3823,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3837,7 +3837,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3853,7 +3853,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3861,7 +3861,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3906,7 +3906,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3920,7 +3920,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3936,7 +3936,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3944,7 +3944,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4089,9 +4089,9 @@ func (m *Module) _redisReaderFeed(v0, v1, v2 int32) int32 {
 		v3 = i32(-1)
 		store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 		mem[uint32(v0+i32(17))] = byte(i32(0))
-		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+		t26 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 		store64(mem, uint64(uint32(v0))+4, uint64(t26))
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 		store64(mem, uint32(v0+i32(9)), uint64(t27))
 	}
 l0:
@@ -4129,9 +4129,9 @@ l0:
 	store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 	store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 	mem[uint32(v0+i32(17))] = byte(i32(0))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 	store64(mem, uint64(uint32(v0))+4, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 	store64(mem, uint32(v0+i32(9)), uint64(t5))
 }
 func (m *Module) _redisReaderGetReply(v0, v1 int32) int32 {
@@ -4225,7 +4225,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(54558), i32(50261), i32(649), i32(40252))
+											m.___assert_fail(i32(54555), i32(50258), i32(649), i32(40290))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4292,37 +4292,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(72882), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(72920), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+72723])
+													t17 := int32(mem[uint64(uint32(i32(0)))+72761])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+72719))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+72757))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+72718])
+													t19 := int32(mem[uint64(uint32(i32(0)))+72756])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+72714))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+72752))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+72634])
+													t21 := int32(mem[uint64(uint32(i32(0)))+72672])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+72630))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+72668))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+72902])
+													t23 := int32(mem[uint64(uint32(i32(0)))+72940])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+72898))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+72936))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+72897])
+													t25 := int32(mem[uint64(uint32(i32(0)))+72935])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+72893))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+72931))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4331,16 +4331,16 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(72888), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(72926), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(72621), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(72659), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
-												_ = m._snprintf(v2+i32(64), i32(128), i32(42292), v2)
+												_ = m._snprintf(v2+i32(64), i32(128), i32(42330), v2)
 												mem = m.memory
 												{
 													t30 := int32(load32(mem, uint32(v6)))
@@ -4473,11 +4473,11 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(21))] = byte(i32(0))
-												t225 := int64(load64(mem, uint64(uint32(i32(0)))+42030))
+												t225 := int64(load64(mem, uint64(uint32(i32(0)))+42068))
 												store64(mem, uint32(v8), uint64(t225))
-												t226 := int64(load64(mem, uint64(uint32(i32(0)))+42038))
+												t226 := int64(load64(mem, uint64(uint32(i32(0)))+42076))
 												store64(mem, uint32(v8+i32(8)), uint64(t226))
-												t227 := int32(mem[uint64(uint32(i32(0)))+42046])
+												t227 := int32(mem[uint64(uint32(i32(0)))+42084])
 												mem[uint32(v8+i32(16))] = byte(t227)
 												goto l1
 											case 1:
@@ -4529,9 +4529,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint64(uint32(v0))+17] = byte(i32(0))
-												t197 := int64(load64(mem, uint64(uint32(i32(0)))+42093))
+												t197 := int64(load64(mem, uint64(uint32(i32(0)))+42131))
 												store64(mem, uint32(v8), uint64(t197))
-												t198 := int64(load64(mem, uint64(uint32(i32(0)))+42098))
+												t198 := int64(load64(mem, uint64(uint32(i32(0)))+42136))
 												store64(mem, uint32(v8+i32(5)), uint64(t198))
 												goto l1
 											case 4:
@@ -4544,10 +4544,10 @@ l0:
 														default:
 															goto l98
 														case 0:
-															t210 := m._strcasecmp(v2+i32(64), i32(41877))
+															t210 := m._strcasecmp(v2+i32(64), i32(41915))
 															mem = m.memory
 															if t210 != 0 {
-																t212 := m._strcasecmp(v2+i32(64), i32(40018))
+																t212 := m._strcasecmp(v2+i32(64), i32(40056))
 																mem = m.memory
 																if t212 != 0 {
 																	goto l98
@@ -4558,10 +4558,10 @@ l0:
 															v22 = math.Float64frombits(0x7ff0000000000000)
 															goto l100
 														case 1:
-															t211 := m._strcasecmp(v2+i32(64), i32(41876))
+															t211 := m._strcasecmp(v2+i32(64), i32(41914))
 															mem = m.memory
 															if t211 != 0 {
-																t213 := m._strcasecmp(v2+i32(64), i32(40017))
+																t213 := m._strcasecmp(v2+i32(64), i32(40055))
 																mem = m.memory
 																if t213 != 0 {
 																	goto l98
@@ -4590,7 +4590,7 @@ l0:
 															}
 														}
 													l102:
-														m.___redisReaderSetError(v0, i32(4), i32(42131))
+														m.___redisReaderSetError(v0, i32(4), i32(42169))
 														mem = m.memory
 														goto l4
 													}
@@ -4641,13 +4641,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+45816))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+45854))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+45824))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+45862))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+45832))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+45870))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+45840])
+												t209 := int32(mem[uint64(uint32(i32(0)))+45878])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4657,7 +4657,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(54994), v5, i32(5))
+													t181 := m._memchr(i32(54991), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4714,9 +4714,9 @@ l0:
 												v3 = i32(-1)
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(18))] = byte(i32(0))
-												t186 := int64(load64(mem, uint64(uint32(i32(0)))+42078))
+												t186 := int64(load64(mem, uint64(uint32(i32(0)))+42116))
 												store64(mem, uint32(v8), uint64(t186))
-												t187 := int64(load64(mem, uint64(uint32(i32(0)))+42084))
+												t187 := int64(load64(mem, uint64(uint32(i32(0)))+42122))
 												store64(mem, uint32(v8+i32(6)), uint64(t187))
 												goto l1
 											default:
@@ -4774,9 +4774,9 @@ l0:
 														v3 = i32(-1)
 														store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 														mem[uint32(v0+i32(20))] = byte(i32(0))
-														t54 := int64(load64(mem, uint64(uint32(i32(0)))+42061))
+														t54 := int64(load64(mem, uint64(uint32(i32(0)))+42099))
 														store64(mem, uint32(v8), uint64(t54))
-														t55 := int64(load64(mem, uint64(uint32(i32(0)))+42069))
+														t55 := int64(load64(mem, uint64(uint32(i32(0)))+42107))
 														store64(mem, uint32(v8+i32(8)), uint64(t55))
 														goto l1
 													}
@@ -4943,7 +4943,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(64211)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(64249)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -4996,9 +4996,9 @@ l0:
 													v4 = i32(-1)
 													store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 													mem[uint64(uint32(v0))+17] = byte(i32(0))
-													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+													t106 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 													store64(mem, uint32(v8), uint64(t106))
-													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+													t107 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 													store64(mem, uint32(v8+i32(5)), uint64(t107))
 													goto l50
 												}
@@ -5046,7 +5046,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(30469), i32(50261), i32(259), i32(41006))
+																m.___assert_fail(i32(30507), i32(50258), i32(259), i32(41044))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5099,13 +5099,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+45906))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+45944))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+45914))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+45952))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+45922))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+45960))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+45929))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+45967))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5139,11 +5139,11 @@ l0:
 										v4 = i32(-1)
 										store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 										mem[uint64(uint32(v0))+26] = byte(i32(0))
-										t74 := int64(load64(mem, uint64(uint32(i32(0)))+41244))
+										t74 := int64(load64(mem, uint64(uint32(i32(0)))+41282))
 										store64(mem, uint32(v8), uint64(t74))
-										t75 := int64(load64(mem, uint64(uint32(i32(0)))+41252))
+										t75 := int64(load64(mem, uint64(uint32(i32(0)))+41290))
 										store64(mem, uint32(v9), uint64(t75))
-										t76 := int64(load64(mem, uint64(uint32(i32(0)))+41258))
+										t76 := int64(load64(mem, uint64(uint32(i32(0)))+41296))
 										store64(mem, uint32(v10), uint64(t76))
 										goto l50
 									}
@@ -5176,7 +5176,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(85872)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(85920)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5190,7 +5190,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(85872)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(85920)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5284,9 +5284,9 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+17] = byte(i32(0))
-								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+								t142 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 								store64(mem, uint32(v8), uint64(t142))
-								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+								t143 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 								store64(mem, uint32(v8+i32(5)), uint64(t143))
 								goto l50
 							}
@@ -5334,11 +5334,11 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+25] = byte(i32(0))
-								t151 := int64(load64(mem, uint64(uint32(i32(0)))+41222))
+								t151 := int64(load64(mem, uint64(uint32(i32(0)))+41260))
 								store64(mem, uint32(v8), uint64(t151))
-								t152 := int64(load64(mem, uint64(uint32(i32(0)))+41230))
+								t152 := int64(load64(mem, uint64(uint32(i32(0)))+41268))
 								store64(mem, uint32(v9), uint64(t152))
-								t153 := int64(load64(mem, uint64(uint32(i32(0)))+41235))
+								t153 := int64(load64(mem, uint64(uint32(i32(0)))+41273))
 								store64(mem, uint32(v8+i32(13)), uint64(t153))
 								goto l50
 							}
@@ -5392,13 +5392,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+0xb333))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+45913))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+45883))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+45921))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+45891))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+45929))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+45897))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+45935))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5499,7 +5499,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(54634), i32(50261), i32(254), i32(41006))
+						m.___assert_fail(i32(54631), i32(50258), i32(254), i32(41044))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5543,11 +5543,11 @@ l0:
 								v3 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint32(v0+i32(27))] = byte(i32(0))
-								t237 := int64(load64(mem, uint64(uint32(i32(0)))+42107))
+								t237 := int64(load64(mem, uint64(uint32(i32(0)))+42145))
 								store64(mem, uint32(v8), uint64(t237))
-								t238 := int64(load64(mem, uint64(uint32(i32(0)))+42115))
+								t238 := int64(load64(mem, uint64(uint32(i32(0)))+42153))
 								store64(mem, uint32(v8+i32(8)), uint64(t238))
-								t239 := int64(load64(mem, uint64(uint32(i32(0)))+42122))
+								t239 := int64(load64(mem, uint64(uint32(i32(0)))+42160))
 								store64(mem, uint32(v8+i32(15)), uint64(t239))
 								goto l1
 							default:
@@ -5605,9 +5605,9 @@ l0:
 						v3 = i32(-1)
 						store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 						mem[uint64(uint32(v0))+17] = byte(i32(0))
-						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17238))
+						t249 := int64(load64(mem, uint64(uint32(i32(0)))+17276))
 						store64(mem, uint32(v8), uint64(t249))
-						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17243))
+						t250 := int64(load64(mem, uint64(uint32(i32(0)))+17281))
 						store64(mem, uint32(v8+i32(5)), uint64(t250))
 						goto l1
 					}
@@ -5664,7 +5664,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(30469), i32(50261), i32(259), i32(41006))
+					m.___assert_fail(i32(30507), i32(50258), i32(259), i32(41044))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5769,7 +5769,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(54634), i32(50261), i32(254), i32(41006))
+	m.___assert_fail(i32(54631), i32(50258), i32(254), i32(41044))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5945,7 +5945,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(30469), i32(50261), i32(259), i32(41006))
+			m.___assert_fail(i32(30507), i32(50258), i32(259), i32(41044))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5954,7 +5954,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(54634), i32(50261), i32(254), i32(41006))
+	m.___assert_fail(i32(54631), i32(50258), i32(254), i32(41044))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6039,14 +6039,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(73412))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(73448))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6107,7 +6107,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+85872))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+85920))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6133,11 +6133,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(73432))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(73468))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6232,7 +6232,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(73432))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(73468))))
 			v5 = t13
 		}
 	l12:
@@ -6303,7 +6303,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(85872)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(85920)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6317,7 +6317,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+85872))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+85920))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6326,7 +6326,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(85872)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(85920)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -6570,7 +6570,7 @@ func (m *Module) _rlk_causes_add(v0, v1, v2 int32) {
 		if uint32(v2) > uint32(i32(9)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v2<<2+i32(73452))))
+		t1 := int32(load32(mem, uint32(v2<<2+i32(73488))))
 		v3 = t1
 	}
 l0:
@@ -7001,7 +7001,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(69853), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(69891), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7052,9 +7052,9 @@ l15:
 					if v15 == 0 {
 						goto l5
 					}
-					p12 := i32(73198)
+					p12 := i32(73236)
 					if v10 == i32(6) {
-						p12 = i32(73185)
+						p12 = i32(73223)
 					}
 					v19 = p12
 					v20 = v13 + i32(32)
@@ -7071,12 +7071,12 @@ l15:
 						t14 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t14))
 						t16 := v3
-						p15 := i32(73048)
+						p15 := i32(73086)
 						if v8 != 0 {
 							p15 = v19
 						}
 						store32(mem, uint64(uint32(t16))+48, uint32(p15))
-						t17 := m._rlk_append(v1, v2, i32(34404), v3+i32(48))
+						t17 := m._rlk_append(v1, v2, i32(34442), v3+i32(48))
 						mem = m.memory
 						v18 = v18 & t17
 						v8 = v8 + i32(1)
@@ -7104,7 +7104,7 @@ l15:
 						goto l8
 					}
 					store32(mem, uint64(uint32(v3))+32, uint32(v9-v8))
-					t20 := m._rlk_append(v1, v2, i32(42889), v3+i32(32))
+					t20 := m._rlk_append(v1, v2, i32(42927), v3+i32(32))
 					mem = m.memory
 					v18 = v18 & t20
 				}
@@ -7126,7 +7126,7 @@ l15:
 					t22 := m._redlock_vote_name(v9)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+16, uint32(t22))
-					t23 := m._rlk_append(v1, v2, i32(35406), v3+i32(16))
+					t23 := m._rlk_append(v1, v2, i32(35444), v3+i32(16))
 					mem = m.memory
 					v18 = v18 & t23
 				}
@@ -7141,7 +7141,7 @@ l15:
 					}
 					t24 := int32(load32(mem, uint32(v14)))
 					store32(mem, uint32(v3), uint32(t24))
-					t25 := m._rlk_append(v1, v2, i32(35406), v3)
+					t25 := m._rlk_append(v1, v2, i32(35444), v3)
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -7192,7 +7192,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l1
 			}
 		l0:
-			t1 := m._rlk_error(v6, i32(-1), i32(38880), i32(0))
+			t1 := m._rlk_error(v6, i32(-1), i32(38918), i32(0))
 			mem = m.memory
 			v3 = t1
 			goto l2
@@ -7238,7 +7238,7 @@ func (m *Module) _rlk_client_new(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				goto l5
 			}
 			store32(mem, uint32(v7), uint32(i32(32)))
-			t12 := m._rlk_error(v6, i32(-1), i32(33805), v7)
+			t12 := m._rlk_error(v6, i32(-1), i32(33843), v7)
 			v3 = t12
 			goto l2
 		}
@@ -7266,7 +7266,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(74012)
+			p3 := i32(74044)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7279,7 +7279,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			if v4 != 0 {
 				goto l1
 			}
-			t7 := m._rlk_error(v7, i32(-2), i32(17224), i32(0))
+			t7 := m._rlk_error(v7, i32(-2), i32(17262), i32(0))
 			mem = m.memory
 			v9 = t7
 			goto l0
@@ -7380,7 +7380,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l3:
-				t36 := m._rlk_error(v7, i32(-12), i32(32142), i32(0))
+				t36 := m._rlk_error(v7, i32(-12), i32(32180), i32(0))
 				mem = m.memory
 				v9 = t36
 				goto l5
@@ -7442,7 +7442,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					t49 := m._rlk_identity_write(v4)
 					mem = m.memory
 					store32(mem, uint64(uint32(v4))+272, uint32(t49))
-					t50 := m._rlk_format_key(v9, i32(39729), i32(19), i32(0))
+					t50 := m._rlk_format_key(v9, i32(39767), i32(19), i32(0))
 					mem = m.memory
 					t51 := m._rlk_calloc(v4, t50+i32(1))
 					mem = m.memory
@@ -7462,13 +7462,13 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 					}
 				}
 			l8:
-				t55 := m._rlk_error(v7, i32(-2), i32(17224), i32(0))
+				t55 := m._rlk_error(v7, i32(-2), i32(17262), i32(0))
 				mem = m.memory
 				v9 = t55
 				goto l5
 			}
 		l9:
-			_ = m._rlk_format_key(v9, i32(39729), i32(19), v1)
+			_ = m._rlk_format_key(v9, i32(39767), i32(19), v1)
 			mem = m.memory
 			store32(mem, uint64(uint32(v4))+236, uint32(i32(0)))
 			t57 := v4
@@ -7478,9 +7478,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(74024)
+			p59 := i32(74056)
 			if v12 != 0 {
-				p59 = i32(74076)
+				p59 = i32(74108)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7624,7 +7624,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				if t85 != 0 {
 					goto l16
 				}
-				t86 := m._rlk_error(v7, i32(-2), i32(17224), i32(0))
+				t86 := m._rlk_error(v7, i32(-2), i32(17262), i32(0))
 				mem = m.memory
 				v9 = t86
 				goto l5
@@ -7654,7 +7654,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(54096), i32(6), i64(0), i32(73408), i32(35408), v8)
+			m._rlk_warn(v4+i32(54096), i32(6), i64(0), i32(73446), i32(35446), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8264,7 +8264,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(74554))])
 				if t0 != 0 {
-					m.___assert_fail(i32(72724), i32(50167), i32(186), i32(42752))
+					m.___assert_fail(i32(72762), i32(50164), i32(186), i32(42790))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8456,7 +8456,7 @@ l0:
 			if v11 != 0 {
 				goto l3
 			}
-			t7 := m._rlk_error(v4, i32(-2), i32(17224), i32(0))
+			t7 := m._rlk_error(v4, i32(-2), i32(17262), i32(0))
 			mem = m.memory
 			v6 = t7
 			goto l4
@@ -8704,12 +8704,12 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v7))
 					store32(mem, uint64(uint32(v5))+32, uint32(v9))
 					t61 := v5
-					p60 := i32(73408)
+					p60 := i32(73446)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(45576)
+						p60 = i32(45614)
 					}
 					store32(mem, uint64(uint32(t61))+40, uint32(p60))
-					t62 := m._rlk_error(v4, i32(-1), i32(34114), v5+i32(32))
+					t62 := m._rlk_error(v4, i32(-1), i32(34152), v5+i32(32))
 					mem = m.memory
 					v6 = t62
 					if v6 != 0 {
@@ -8750,7 +8750,7 @@ l0:
 			l27:
 				t66 := int32(mem[uint32(v10)])
 				store32(mem, uint64(uint32(v5))+16, uint32(t66))
-				t67 := m._rlk_error(v4, i32(-1), i32(40270), v5+i32(16))
+				t67 := m._rlk_error(v4, i32(-1), i32(40308), v5+i32(16))
 				mem = m.memory
 				v6 = t67
 				if v6 != 0 {
@@ -8824,7 +8824,7 @@ l0:
 					v9 = v5 + i32(48) + v8<<2
 					store32(mem, uint32(v9), uint32(v14))
 					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(73404))
+					t75 := m._strcspn(v14, i32(73442))
 					mem = m.memory
 					v10 = v14 + t75
 					mem[uint32(v10)] = byte(i32(0))
@@ -8845,7 +8845,7 @@ l0:
 						v7 = t79
 						store32(mem, uint64(uint32(v5))+4, uint32(v9))
 						store32(mem, uint32(v5), uint32(v7))
-						t80 := m._rlk_error(v4, i32(-1), i32(35096), v5)
+						t80 := m._rlk_error(v4, i32(-1), i32(35134), v5)
 						mem = m.memory
 						v6 = t80
 					}
@@ -9074,7 +9074,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(73404))
+									t9 := m._strcspn(v8, i32(73442))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9127,7 +9127,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 			if v6&i32(255) == 0 {
 				goto l2
 			}
-			t19 := m._rlk_error(v4, i32(-1), i32(28431), i32(0))
+			t19 := m._rlk_error(v4, i32(-1), i32(28469), i32(0))
 			mem = m.memory
 			v6 = t19
 			goto l10
@@ -9166,7 +9166,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 		l12:
 			t24 := int32(mem[uint32(v13)])
 			store32(mem, uint32(v5), uint32(t24))
-			t25 := m._rlk_error(v4, i32(-1), i32(40270), v5)
+			t25 := m._rlk_error(v4, i32(-1), i32(40308), v5)
 			mem = m.memory
 			v6 = t25
 			if v6 != 0 {
@@ -9330,7 +9330,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(48950)
+		return i32(48988)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9398,8 +9398,8 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(73504)
-		v1 = i32(41042)
+		v2 = i32(73536)
+		v1 = i32(41080)
 	l2:
 		{
 			t1 := m._strstr(v0, v1)
@@ -9413,7 +9413,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(73816)
+		v2 = i32(73848)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9438,51 +9438,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(73824)
+		v2 = i32(73856)
 		{
-			t6 := m._strstr(v0, i32(48523))
+			t6 := m._strstr(v0, i32(48561))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(73832)
-			t7 := m._strstr(v0, i32(48504))
+			v2 = i32(73864)
+			t7 := m._strstr(v0, i32(48542))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(73840)
-			t8 := m._strstr(v0, i32(45564))
+			v2 = i32(73872)
+			t8 := m._strstr(v0, i32(0xb222))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(73848)
-			t9 := m._strstr(v0, i32(49275))
+			v2 = i32(73880)
+			t9 := m._strstr(v0, i32(49313))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(73856)
-			t10 := m._strstr(v0, i32(45749))
+			v2 = i32(73888)
+			t10 := m._strstr(v0, i32(45787))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(73864)
-			t11 := m._strstr(v0, i32(27810))
+			v2 = i32(73896)
+			t11 := m._strstr(v0, i32(27848))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(73872)
-			t12 := m._strstr(v0, i32(32724))
+			v2 = i32(73904)
+			t12 := m._strstr(v0, i32(32762))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(73880)
-			t13 := m._strstr(v0, i32(48853))
+			v2 = i32(73912)
+			t13 := m._strstr(v0, i32(48891))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(48314))
-			p15 := i32(73896)
+			t14 := m._strstr(v0, i32(48352))
+			p15 := i32(73928)
 			if t14 != 0 {
-				p15 = i32(73888)
+				p15 = i32(73920)
 			}
 			v2 = p15
 		}
@@ -9648,14 +9648,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l10
 			}
-			t22 := m._strcspn(v7, i32(73404))
+			t22 := m._strcspn(v7, i32(73442))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(73182), v7, t22)
+			m._finish(v0, v2+i32(24), i32(73220), v7, t22)
 			mem = m.memory
 			goto l0
 		}
 	l10:
-		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(73908))))
+		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(73940))))
 		v7 = t23
 		{
 			{
@@ -9702,7 +9702,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									store32(mem, uint64(uint32(v2))+20, uint32(t47))
 									t48 := int32(uint32(v5) / uint32(i32(1000)))
 									store32(mem, uint64(uint32(v2))+16, uint32(t48))
-									_ = m._rlk_append(v0+i32(4), i32(1024), i32(31843), v2+i32(16))
+									_ = m._rlk_append(v0+i32(4), i32(1024), i32(31881), v2+i32(16))
 									mem = m.memory
 									t50 := m._rlk_next_step(i32(56))
 									mem = m.memory
@@ -9754,9 +9754,9 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 									}
 								}
 							l24:
-								_ = m._rlk_append(v0+i32(4), i32(1024), i32(32332), i32(0))
+								_ = m._rlk_append(v0+i32(4), i32(1024), i32(32370), i32(0))
 								mem = m.memory
-								v7 = i32(41062)
+								v7 = i32(41100)
 								goto l25
 							}
 						l15:
@@ -9900,7 +9900,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		l25:
 			t62 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(73061), v7, t62)
+			m._finish(v0, v2+i32(24), i32(73099), v7, t62)
 			mem = m.memory
 			goto l0
 		}
@@ -9917,10 +9917,10 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l30:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(73408)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(73446)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(73408)))
-		_ = m._rlk_append(v5, i32(1024), i32(33838), v2)
+		store32(mem, uint32(v2), uint32(i32(73446)))
+		_ = m._rlk_append(v5, i32(1024), i32(33876), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1216)
@@ -9963,7 +9963,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v3))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint32(v5), uint32(v2))
-	_ = m._rlk_append(v6, i32(1024), i32(33838), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(33876), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
@@ -10006,9 +10006,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+72514))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+72552))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+72511))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+72549))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10031,9 +10031,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+72514))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+72552))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+72511))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+72549))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10069,16 +10069,16 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(0x11ddd)
+		p11 := i32(73219)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(73178)
+			p11 = i32(73216)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
 	}
 l1:
 	store32(mem, uint32(v5), uint32(v4))
-	_ = m._rlk_append(v6, i32(1024), i32(35408), v5)
+	_ = m._rlk_append(v6, i32(1024), i32(35446), v5)
 l0:
 	m.___stack_pointer = v5 + i32(16)
 }
@@ -10143,7 +10143,7 @@ l0:
 		if v0 == 0 {
 			goto l2
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(73408))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(73446))
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v0)))
 		v2 = t8
@@ -10152,12 +10152,12 @@ l0:
 			t9 := m._redlock_strerror(i32(-8))
 			mem = m.memory
 			store32(mem, uint64(uint32(v6))+64, uint32(t9))
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(35408), v6+i32(64))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(35446), v6+i32(64))
 			mem = m.memory
 			goto l6
 		default:
 			v1 = v0 + i32(4)
-			v3 = i32(39237)
+			v3 = i32(39275)
 			switch v2 + i32(7) {
 			case 7:
 				goto l9
@@ -10167,13 +10167,13 @@ l0:
 				v3 = t11
 				goto l9
 			case 0:
-				v3 = i32(27578)
+				v3 = i32(27616)
 			}
 		l9:
 			store32(mem, uint64(uint32(v6))+48, uint32(v3))
-			t12 := int32(load32(mem, uint32(v7*i32(12)+i32(73904))))
+			t12 := int32(load32(mem, uint32(v7*i32(12)+i32(73936))))
 			store32(mem, uint64(uint32(v6))+52, uint32(t12))
-			_ = m._rlk_append(v1, i32(1024), i32(34771), v6+i32(48))
+			_ = m._rlk_append(v1, i32(1024), i32(34809), v6+i32(48))
 			mem = m.memory
 			goto l6
 		case 0:
@@ -10191,7 +10191,7 @@ l0:
 						goto l11
 					}
 					store64(mem, uint64(uint32(v6))+96, uint64(v9))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(31671), v6+i32(96))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(31709), v6+i32(96))
 					mem = m.memory
 					goto l6
 				}
@@ -10210,7 +10210,7 @@ l0:
 				if t17 != i32(-4) {
 					goto l11
 				}
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(29224), i32(0))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(29262), i32(0))
 				mem = m.memory
 				goto l6
 			}
@@ -10218,7 +10218,7 @@ l0:
 			t19 := m._rlk_drain_strerror(v1, v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v6))+80, uint32(t19))
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(35408), v6+i32(80))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(35446), v6+i32(80))
 			mem = m.memory
 		}
 	l6:
@@ -10376,7 +10376,7 @@ l0:
 						store64(mem, uint64(uint32(v6))+20, uint64(v9))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(64450), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(64488), v6+i32(16))
 						mem = m.memory
 						if v8&i32(1) != 0 {
 							goto l24
@@ -10415,11 +10415,11 @@ l0:
 				v3 = t56
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(65020), v6)
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(65058), v6)
 				goto l12
 			}
 		l24:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(64825), i32(0))
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(64863), i32(0))
 		}
 	l12:
 		if v4|v7 == 0 {
@@ -10791,25 +10791,25 @@ func (m *Module) _rlk_mark_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27262))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27300))])
 	mem[uint64(uint32(t0))+9] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27262))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(27300))])
 	mem[uint64(uint32(v0))+2] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27262))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+8] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27262))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+7] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27262))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+6] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27262))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+5] = byte(t6)
-	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27262))])
+	t7 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+4] = byte(t7)
-	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27262))])
+	t8 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+3] = byte(t8)
-	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27262))])
+	t9 := int32(mem[uint32(int32(int64(uint64(v1)>>32))&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+1] = byte(t9)
-	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27262))])
+	t10 := int32(mem[uint32(int32(int64(uint64(v1)>>36))&i32(15)+i32(27300))])
 	mem[uint32(v0)] = byte(t10)
 }
 func (m *Module) _rlk_identity_write(v0 int32) int32 {
@@ -10845,16 +10845,16 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v1))+112, uint32(v4))
-				_ = m._snprintf(v1+i32(256), i32(33), i32(27373), v1+i32(112))
+				_ = m._snprintf(v1+i32(256), i32(33), i32(27411), v1+i32(112))
 				mem = m.memory
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(46729), i32(42997))
+			t9 := m._fopen(i32(46767), i32(43035))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(27373), v1+i32(160))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(27411), v1+i32(160))
 			mem = m.memory
 			if v5 == 0 {
 				goto l2
@@ -10868,7 +10868,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(57705), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(57702), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10879,7 +10879,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 			}
 			store32(mem, uint64(uint32(v1))+128, uint32(v1+i32(176)))
-			_ = m._snprintf(v1+i32(256), i32(33), i32(35408), v1+i32(128))
+			_ = m._snprintf(v1+i32(256), i32(33), i32(35446), v1+i32(128))
 			mem = m.memory
 		l3:
 			_ = m._fclose(v5)
@@ -10908,51 +10908,51 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				p18 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t19))+100, uint32(p18))
-			_ = m._snprintf(v1+i32(176), i32(65), i32(33879), v1+i32(96))
+			_ = m._snprintf(v1+i32(176), i32(65), i32(33917), v1+i32(96))
 			mem = m.memory
 		}
 	l6:
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(48266), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(48304), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
-		store32(mem, uint64(uint32(v1))+64, uint32(i32(27829)))
-		t25 := m._sprintf(v5, i32(57427), v1+i32(64))
+		store32(mem, uint64(uint32(v1))+64, uint32(i32(27867)))
+		t25 := m._sprintf(v5, i32(57424), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(64406))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(64444))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(48275)))
-		t27 := m._sprintf(v5, i32(57427), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(48313)))
+		t27 := m._sprintf(v5, i32(57424), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(64406))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(64444))
 		mem = m.memory
 		v5 = t28
-		store32(mem, uint64(uint32(v1))+32, uint32(i32(38336)))
-		t29 := m._sprintf(v5, i32(57427), v1+i32(32))
+		store32(mem, uint64(uint32(v1))+32, uint32(i32(38374)))
+		t29 := m._sprintf(v5, i32(57424), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(64406))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(64444))
 		mem = m.memory
 		v5 = t30
-		store32(mem, uint64(uint32(v1))+16, uint32(i32(35513)))
-		t31 := m._sprintf(v5, i32(57427), v1+i32(16))
+		store32(mem, uint64(uint32(v1))+16, uint32(i32(35551)))
+		t31 := m._sprintf(v5, i32(57424), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(64406))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(64444))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(69664)))
 		store32(mem, uint32(v1), uint32(i32(10)))
-		_ = m._sprintf(v5, i32(33845), v1)
+		_ = m._sprintf(v5, i32(33883), v1)
 	}
 l0:
 	m.___stack_pointer = v1 + i32(1600)
@@ -10963,17 +10963,17 @@ func (m *Module) _rlk_asked_write(v0 int32, v1 int64) {
 	t0 := v0
 	v2 = int32(v1)
 	mem := m.memory
-	t1 := int32(mem[uint32(v2&i32(15)+i32(27262))])
+	t1 := int32(mem[uint32(v2&i32(15)+i32(27300))])
 	mem[uint64(uint32(t0))+5] = byte(t1)
-	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27262))])
+	t2 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+4] = byte(t2)
-	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27262))])
+	t3 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+3] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27262))])
+	t4 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+2] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27262))])
+	t5 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+1] = byte(t5)
-	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27262))])
+	t6 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(27300))])
 	mem[uint32(v0)] = byte(t6)
 }
 func (m *Module) _rlk_client_refusal(v0 int32) int32 {
@@ -11981,7 +11981,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(63371))
+			t10 := m._strstr(v14, i32(63409))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -11992,7 +11992,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+48, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(63027), v5+i32(48))
+			t12 := m._rlk_error(v4, i32(-1), i32(63065), v5+i32(48))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12010,7 +12010,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						memory_zero(mem, uint32(v5+i32(64)), uint32(i32(6928)))
 						v11 = v11 + i32(1)
-						v0 = i32(41708)
+						v0 = i32(41746)
 						goto l6
 					}
 				l5:
@@ -12027,7 +12027,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 						if v0 != 0 {
 							goto l19
 						}
-						t41 := m._rlk_error(v4, i32(-1), i32(27215), i32(0))
+						t41 := m._rlk_error(v4, i32(-1), i32(27253), i32(0))
 						mem = m.memory
 						v6 = t41
 						goto l1
@@ -12039,7 +12039,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 					if v0 != 0 {
 						goto l8
 					}
-					v0 = i32(41708)
+					v0 = i32(41746)
 					goto l6
 				l8:
 					t16 := int32(load32(mem, uint32(v1)))
@@ -12060,7 +12060,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			l6:
 				store32(mem, uint64(uint32(v5))+36, uint32(v0))
 				store32(mem, uint64(uint32(v5))+32, uint32(v11))
-				t19 := m._rlk_error(v4, i32(-1), i32(34962), v5+i32(32))
+				t19 := m._rlk_error(v4, i32(-1), i32(35000), v5+i32(32))
 				mem = m.memory
 				v6 = t19
 				if v6 != 0 {
@@ -12120,7 +12120,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 									t31 := int32(mem[uint32(v9+v6)])
 									store32(mem, uint64(uint32(v5))+20, uint32(t31))
 									store32(mem, uint64(uint32(v5))+16, uint32(v11))
-									t32 := m._rlk_error(v4, i32(-1), i32(38754), v5+i32(16))
+									t32 := m._rlk_error(v4, i32(-1), i32(38792), v5+i32(16))
 									mem = m.memory
 									v6 = t32
 									if v6 == 0 {
@@ -12131,7 +12131,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l13:
 							store32(mem, uint32(v5), uint32(v11))
-							t24 := m._rlk_error(v4, i32(-1), i32(30924), v5)
+							t24 := m._rlk_error(v4, i32(-1), i32(30962), v5)
 							mem = m.memory
 							v6 = t24
 							if v6 == 0 {
@@ -12209,7 +12209,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l22:
-		t44 := m._rlk_error(v4, i32(-1), i32(71795), i32(0))
+		t44 := m._rlk_error(v4, i32(-1), i32(71833), i32(0))
 		v6 = t44
 	}
 l1:
@@ -12283,7 +12283,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						l7:
 							store32(mem, uint64(uint32(v5))+16, uint32(v3))
 							store32(mem, uint64(uint32(v5))+20, uint32(v8+i32(1412)))
-							t21 := m._rlk_error(v4, i32(-1), i32(33744), v5+i32(16))
+							t21 := m._rlk_error(v4, i32(-1), i32(33782), v5+i32(16))
 							mem = m.memory
 							v6 = t21
 							goto l6
@@ -12295,13 +12295,13 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						store32(mem, uint64(uint32(v5))+44, uint32(v0+v7*i32(6928)+i32(1412)))
 						store32(mem, uint64(uint32(v5))+40, uint32(v8))
 						t14 := v5
-						p13 := i32(37682)
+						p13 := i32(37720)
 						if v2 != 0 {
-							p13 = i32(38866)
+							p13 = i32(38904)
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(46488), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(46526), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12311,12 +12311,12 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(73408)
+				p5 := i32(73446)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(46146)
+					p5 = i32(46184)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
-				t7 := m._rlk_error(v4, i32(-1), i32(34306), v5)
+				t7 := m._rlk_error(v4, i32(-1), i32(34344), v5)
 				mem = m.memory
 				v6 = t7
 				goto l4
@@ -12829,7 +12829,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(83128), v0)
+		t1 := m._clock_gettime(i32(83176), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12858,7 +12858,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(83128), v1)
+		t1 := m._clock_gettime(i32(83176), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12879,7 +12879,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(83124), v1)
+		t1 := m._clock_gettime(i32(83172), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12921,7 +12921,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+70200, uint32(v3))
-		_ = m._clock_gettime(i32(83124), v2)
+		_ = m._clock_gettime(i32(83172), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(69688)
 		{
@@ -12942,52 +12942,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(74128))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(74128))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(74128))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(74128))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(74128))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(74128))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(74128))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(74128))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(74128))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(74128))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(74128))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(74128))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(74128))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(74128))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(74128))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(74160))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(74128))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(74160))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13178,7 +13178,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(70232)
-		store32(mem, uint32(v18), uint32(i32(73408)))
+		store32(mem, uint32(v18), uint32(i32(73446)))
 		v19 = v17 + i32(70224)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(70216)), uint32(v15))
@@ -13195,7 +13195,7 @@ l8:
 				}
 				store64(mem, uint32(v19), uint64(i64(-1)))
 				v7 = i32(1)
-				v13 = i32(39991)
+				v13 = i32(40029)
 				goto l5
 			}
 		l4:
@@ -13377,7 +13377,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		if v1&i32(255) != 0 {
 			goto l5
 		}
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(17191)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(17229)))
 		store32(mem, uint32(v0), uint32(i32(1)))
 		return
 	l5:
@@ -13390,7 +13390,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 			v1 = t4 + p3
 			t5 := int32(mem[uint64(uint32(v1))+4])
 			if t5 == 0 {
-				store32(mem, uint64(uint32(v0))+4, uint32(i32(26378)))
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(26416)))
 				store32(mem, uint32(v0), uint32(i32(10)))
 				return
 			}
@@ -13434,7 +13434,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					goto l8
 				}
 				v3 = i32(11)
-				v2 = i32(28063)
+				v2 = i32(28101)
 				goto l9
 			}
 			t10 := int32(mem[uint32(v3+i32(660))])
@@ -13455,7 +13455,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		}
 	l8:
 		v3 = i32(8)
-		v2 = i32(29496)
+		v2 = i32(29534)
 	l9:
 		{
 			t20 := int32(load32(mem, uint32(v4)))
@@ -13482,7 +13482,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t26 := m._rlk_clock_us()
 		mem = m.memory
 		v6 = t26
-		t27 := int64(load64(mem, uint64(uint32(i32(0)))+74152))
+		t27 := int64(load64(mem, uint64(uint32(i32(0)))+74184))
 		v7 = t27
 		{
 			v3 = v5 + v2*i32(12320)
@@ -13514,7 +13514,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					if t39 == 0 {
 						goto l13
 					}
-					store32(mem, uint64(uint32(v0))+4, uint32(i32(28063)))
+					store32(mem, uint64(uint32(v0))+4, uint32(i32(28101)))
 					store32(mem, uint32(v0), uint32(i32(11)))
 					return
 				}
@@ -13564,7 +13564,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		return
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(73408)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(73446)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 }
@@ -13810,7 +13810,7 @@ func (m *Module) _rlk_report_pending(v0, v1, v2 int32) int32 {
 			}
 		l1:
 			v7 = i32(9)
-			v8 = i32(29482)
+			v8 = i32(29520)
 			v9 = i32(0)
 			t9 := int32(load32(mem, uint32(v0+i32(74480))))
 			if t9 != i32(3) {
@@ -13874,7 +13874,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t6 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint64(uint32(v5))+48, uint64(t6+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(71360)
-			_ = m._snprintf(v1, i32(96), i32(35411), v5+i32(48))
+			_ = m._snprintf(v1, i32(96), i32(35449), v5+i32(48))
 			mem = m.memory
 			v8 = i32(62)
 			goto l1
@@ -13899,7 +13899,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t14 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint32(v5), uint64(t14+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(71360)
-			_ = m._snprintf(v1, i32(96), i32(65041), v5)
+			_ = m._snprintf(v1, i32(96), i32(65079), v5)
 			mem = m.memory
 			v8 = i32(51)
 			goto l1
@@ -13927,17 +13927,17 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			goto l3
 		}
 		v8 = i32(53)
-		v14 = i32(39854)
+		v14 = i32(39892)
 		goto l4
 	l3:
-		v9 = i32(64799)
+		v9 = i32(64837)
 		v8 = i32(54)
-		v14 = i32(39898)
+		v14 = i32(39936)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l5
 		case 1:
-			v9 = i32(45715)
+			v9 = i32(45753)
 			v8 = i32(55)
 			goto l5
 		default:
@@ -13948,20 +13948,20 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p21
 		}
 	l4:
-		v9 = i32(73408)
+		v9 = i32(73446)
 	l5:
 		store32(mem, uint32(v5+i32(32)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+20, uint32(v14))
 		t22 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+24, uint64(t22+i64(1)))
 		t24 := v5
-		p23 := i32(72988)
+		p23 := i32(73026)
 		if v13 != 0 {
-			p23 = i32(73408)
+			p23 = i32(73446)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p23))
 		v1 = v1 + v2*i32(96) + i32(71360)
-		_ = m._snprintf(v1, i32(96), i32(34409), v5+i32(16))
+		_ = m._snprintf(v1, i32(96), i32(34447), v5+i32(16))
 		mem = m.memory
 	}
 l1:
@@ -14983,7 +14983,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(54096), i32(7), i64(0), i32(73408), i32(32566), i32(0))
+		m._rlk_warn(v0+i32(54096), i32(7), i64(0), i32(73446), i32(32604), i32(0))
 	}
 l0:
 	return v2
@@ -15017,12 +15017,12 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(73408)
+				p6 := i32(73446)
 				if t5 != 0 {
-					p6 = i32(64651)
+					p6 = i32(64689)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
-				_ = m._rlk_error(v2, i32(-5), i32(34031), v3)
+				_ = m._rlk_error(v2, i32(-5), i32(34069), v3)
 				t9 := int32(load32(m.memory, uint32(v5+i32(40))))
 				t10 := int32(load32(m.memory, uint64(uint32(v5))+36))
 				m._rlk_report_set(v0, t9|t10, v3+i32(16))
@@ -15033,7 +15033,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(48719), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(48757), i32(0))
 			}
 		}
 	l3:
@@ -15162,12 +15162,12 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 					store32(mem, uint64(uint32(t20))+16, uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)))
-					t21 := m._rlk_error(v6, i32(-1), i32(28559), v7+i32(16))
+					t21 := m._rlk_error(v6, i32(-1), i32(28597), v7+i32(16))
 					mem = m.memory
 					v1 = t21
 					goto l12
 				case 1:
-					t22 := m._rlk_error(v6, i32(-1), i32(32361), i32(0))
+					t22 := m._rlk_error(v6, i32(-1), i32(32399), i32(0))
 					mem = m.memory
 					v1 = t22
 				}
@@ -15187,7 +15187,7 @@ func (m *Module) _set_nodes(v0, v1, v2, v3, v4, v5, v6 int32) int32 {
 				v2 = t23
 				store32(mem, uint64(uint32(v7))+4, uint32(v6+i32(4)))
 				store32(mem, uint32(v7), uint32(v2))
-				_ = m._rlk_error(v6, v1, i32(35114), v7)
+				_ = m._rlk_error(v6, v1, i32(35152), v7)
 				mem = m.memory
 				goto l2
 			}
@@ -15436,11 +15436,11 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(50445)))
+			store32(mem, uint32(v2), uint32(i32(50442)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(71360)
-			_ = m._snprintf(v0, i32(96), i32(31688), v2)
+			_ = m._snprintf(v0, i32(96), i32(31726), v2)
 			mem = m.memory
 			goto l3
 		}
@@ -15460,9 +15460,9 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 		t17 := int64(uint64(v8+i64(999)) / uint64(i64(1000)))
 		store32(mem, uint64(uint32(v2))+24, uint32(t17))
 		store32(mem, uint64(uint32(v2))+20, uint32(v0))
-		store32(mem, uint64(uint32(v2))+16, uint32(i32(33884)))
+		store32(mem, uint64(uint32(v2))+16, uint32(i32(33922)))
 		v0 = v3 + v4*i32(96) + i32(71360)
-		_ = m._snprintf(v0, i32(96), i32(31688), v2+i32(16))
+		_ = m._snprintf(v0, i32(96), i32(31726), v2+i32(16))
 		mem = m.memory
 	}
 l3:
@@ -15852,147 +15852,147 @@ l0:
 		if t3 != 0 {
 			goto l1
 		}
-		store32(mem, uint64(uint32(v4))+320, uint32(i32(40708)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(63828)))
-		store32(mem, uint64(uint32(v4))+328, uint32(i32(40708)))
-		store32(mem, uint64(uint32(v4))+332, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+320, uint32(i32(40746)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(63866)))
+		store32(mem, uint64(uint32(v4))+328, uint32(i32(40746)))
+		store32(mem, uint64(uint32(v4))+332, uint32(i32(37961)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(73220), v4+i32(320))
+		m._put(v4+i32(480), i32(73258), v4+i32(320))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40708), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40746), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+304, uint32(i32(40723)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(64086)))
-		store32(mem, uint64(uint32(v4))+312, uint32(i32(40723)))
-		store32(mem, uint64(uint32(v4))+316, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+304, uint32(i32(40761)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(64124)))
+		store32(mem, uint64(uint32(v4))+312, uint32(i32(40761)))
+		store32(mem, uint64(uint32(v4))+316, uint32(i32(37961)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(73220), v4+i32(304))
+		m._put(v4+i32(480), i32(73258), v4+i32(304))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40723), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40761), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+300, uint32(i32(37923)))
-		store32(mem, uint64(uint32(v4))+296, uint32(i32(40824)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(63730)))
-		store32(mem, uint64(uint32(v4))+288, uint32(i32(40824)))
-		m._put(v4+i32(480), i32(73220), v4+i32(288))
+		store32(mem, uint64(uint32(v4))+300, uint32(i32(37961)))
+		store32(mem, uint64(uint32(v4))+296, uint32(i32(40862)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(63768)))
+		store32(mem, uint64(uint32(v4))+288, uint32(i32(40862)))
+		m._put(v4+i32(480), i32(73258), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(40824), i32(0), i32(39230), i32(48250), t6)
+		m._line(v4+i32(480), i32(40862), i32(0), i32(39268), i32(48288), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
-		m._line(v4+i32(480), i32(40824), i32(0), i32(39230), i32(40131), t7)
+		m._line(v4+i32(480), i32(40862), i32(0), i32(39268), i32(40169), t7)
 		mem = m.memory
 		t8 := int64(load64(mem, uint64(uint32(v4))+368))
-		m._line(v4+i32(480), i32(40824), i32(0), i32(39230), i32(42488), t8)
+		m._line(v4+i32(480), i32(40862), i32(0), i32(39268), i32(42526), t8)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+284, uint32(i32(37923)))
-		store32(mem, uint64(uint32(v4))+280, uint32(i32(40736)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(64000)))
-		store32(mem, uint64(uint32(v4))+272, uint32(i32(40736)))
-		m._put(v4+i32(480), i32(73220), v4+i32(272))
+		store32(mem, uint64(uint32(v4))+284, uint32(i32(37961)))
+		store32(mem, uint64(uint32(v4))+280, uint32(i32(40774)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(64038)))
+		store32(mem, uint64(uint32(v4))+272, uint32(i32(40774)))
+		m._put(v4+i32(480), i32(73258), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
-		m._line(v4+i32(480), i32(40736), i32(0), i32(26756), i32(28879), t9)
+		m._line(v4+i32(480), i32(40774), i32(0), i32(26794), i32(28917), t9)
 		mem = m.memory
 		t10 := int64(load64(mem, uint64(uint32(v4))+384))
-		m._line(v4+i32(480), i32(40736), i32(0), i32(26756), i32(44716), t10)
+		m._line(v4+i32(480), i32(40774), i32(0), i32(26794), i32(44754), t10)
 		mem = m.memory
 		t11 := int64(load64(mem, uint64(uint32(v4))+392))
-		m._line(v4+i32(480), i32(40736), i32(0), i32(26756), i32(32312), t11)
+		m._line(v4+i32(480), i32(40774), i32(0), i32(26794), i32(32350), t11)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+256, uint32(i32(40926)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(63950)))
-		store32(mem, uint64(uint32(v4))+264, uint32(i32(40926)))
-		store32(mem, uint64(uint32(v4))+268, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+256, uint32(i32(40964)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(63988)))
+		store32(mem, uint64(uint32(v4))+264, uint32(i32(40964)))
+		store32(mem, uint64(uint32(v4))+268, uint32(i32(37961)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(73220), v4+i32(256))
+		m._put(v4+i32(480), i32(73258), v4+i32(256))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40926), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40964), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+240, uint32(i32(40910)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(63519)))
-		store32(mem, uint64(uint32(v4))+248, uint32(i32(40910)))
-		store32(mem, uint64(uint32(v4))+252, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+240, uint32(i32(40948)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(63557)))
+		store32(mem, uint64(uint32(v4))+248, uint32(i32(40948)))
+		store32(mem, uint64(uint32(v4))+252, uint32(i32(37961)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(73220), v4+i32(240))
+		m._put(v4+i32(480), i32(73258), v4+i32(240))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40910), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40948), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+236, uint32(i32(37923)))
-		store32(mem, uint64(uint32(v4))+232, uint32(i32(40809)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(63857)))
-		store32(mem, uint64(uint32(v4))+224, uint32(i32(40809)))
-		m._put(v4+i32(480), i32(73220), v4+i32(224))
+		store32(mem, uint64(uint32(v4))+236, uint32(i32(37961)))
+		store32(mem, uint64(uint32(v4))+232, uint32(i32(40847)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(63895)))
+		store32(mem, uint64(uint32(v4))+224, uint32(i32(40847)))
+		m._put(v4+i32(480), i32(73258), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
-		m._line(v4+i32(480), i32(40809), i32(0), i32(44866), i32(41021), t14)
+		m._line(v4+i32(480), i32(40847), i32(0), i32(44904), i32(41059), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(40809), i32(0), i32(44866), i32(49120), t15)
+		m._line(v4+i32(480), i32(40847), i32(0), i32(44904), i32(49158), t15)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+208, uint32(i32(40852)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(64069)))
-		store32(mem, uint64(uint32(v4))+216, uint32(i32(40852)))
-		store32(mem, uint64(uint32(v4))+220, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+208, uint32(i32(40890)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(64107)))
+		store32(mem, uint64(uint32(v4))+216, uint32(i32(40890)))
+		store32(mem, uint64(uint32(v4))+220, uint32(i32(37961)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(73220), v4+i32(208))
+		m._put(v4+i32(480), i32(73258), v4+i32(208))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40852), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40890), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+192, uint32(i32(40839)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(63791)))
-		store32(mem, uint64(uint32(v4))+200, uint32(i32(40839)))
-		store32(mem, uint64(uint32(v4))+204, uint32(i32(37923)))
+		store32(mem, uint64(uint32(v4))+192, uint32(i32(40877)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(63829)))
+		store32(mem, uint64(uint32(v4))+200, uint32(i32(40877)))
+		store32(mem, uint64(uint32(v4))+204, uint32(i32(37961)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(73220), v4+i32(192))
+		m._put(v4+i32(480), i32(73258), v4+i32(192))
 		mem = m.memory
-		m._line(v4+i32(480), i32(40839), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(40877), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+176, uint32(i32(32074)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(63584)))
-		store32(mem, uint64(uint32(v4))+184, uint32(i32(32074)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(45786)))
+		store32(mem, uint64(uint32(v4))+176, uint32(i32(32112)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(63622)))
+		store32(mem, uint64(uint32(v4))+184, uint32(i32(32112)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(45824)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(73220), v4+i32(176))
+		m._put(v4+i32(480), i32(73258), v4+i32(176))
 		mem = m.memory
-		m._line(v4+i32(480), i32(32074), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(32112), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(48201)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(64046)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(48201)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(45786)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(48239)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(64084)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(48239)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(45824)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(73220), v4+i32(160))
+		m._put(v4+i32(480), i32(73258), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(48201), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(48239), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+144, uint32(i32(41651)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(63383)))
-		store32(mem, uint64(uint32(v4))+152, uint32(i32(41651)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(45786)))
+		store32(mem, uint64(uint32(v4))+144, uint32(i32(41689)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(63421)))
+		store32(mem, uint64(uint32(v4))+152, uint32(i32(41689)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(45824)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(73220), v4+i32(144))
+		m._put(v4+i32(480), i32(73258), v4+i32(144))
 		mem = m.memory
-		m._line(v4+i32(480), i32(41651), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(41689), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+128, uint32(i32(30588)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(64145)))
-		store32(mem, uint64(uint32(v4))+136, uint32(i32(30588)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(45786)))
+		store32(mem, uint64(uint32(v4))+128, uint32(i32(30626)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(64183)))
+		store32(mem, uint64(uint32(v4))+136, uint32(i32(30626)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(45824)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(73220), v4+i32(128))
+		m._put(v4+i32(480), i32(73258), v4+i32(128))
 		mem = m.memory
-		m._line(v4+i32(480), i32(30588), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(30626), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		t22 := m._redlock_client_node_count(v0)
 		mem = m.memory
@@ -16000,11 +16000,11 @@ l0:
 		t23 := m._redlock_client_node_count(v0)
 		mem = m.memory
 		v3 = t23
-		store32(mem, uint64(uint32(v4))+112, uint32(i32(38872)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(63441)))
-		store32(mem, uint64(uint32(v4))+120, uint32(i32(38872)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(45786)))
-		m._put(v4+i32(480), i32(73220), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+112, uint32(i32(38910)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(63479)))
+		store32(mem, uint64(uint32(v4))+120, uint32(i32(38910)))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(45824)))
+		m._put(v4+i32(480), i32(73258), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16060,7 +16060,7 @@ l0:
 					v7 = p37
 				}
 			l5:
-				m._line(v4+i32(480), i32(38872), v6, i32(0), i32(0), int64(uint32(v7)))
+				m._line(v4+i32(480), i32(38910), v6, i32(0), i32(0), int64(uint32(v7)))
 				mem = m.memory
 			}
 		l4:
@@ -16070,11 +16070,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(45786)))
-		store32(mem, uint64(uint32(v4))+104, uint32(i32(42341)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(0xf888)))
-		store32(mem, uint64(uint32(v4))+96, uint32(i32(42341)))
-		m._put(v4+i32(480), i32(73220), v4+i32(96))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(45824)))
+		store32(mem, uint64(uint32(v4))+104, uint32(i32(42379)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(63662)))
+		store32(mem, uint64(uint32(v4))+96, uint32(i32(42379)))
+		m._put(v4+i32(480), i32(73258), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16095,7 +16095,7 @@ l0:
 			l7:
 				t42 := int32(load32(mem, uint64(uint32(v4))+504))
 				t43 := int64(load64(mem, uint64(uint32(v4))+760))
-				m._line(v4+i32(480), i32(42341), t42, i32(0), i32(0), t43)
+				m._line(v4+i32(480), i32(42379), t42, i32(0), i32(0), t43)
 				mem = m.memory
 			}
 		l8:
@@ -16107,11 +16107,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(45786)))
-		store32(mem, uint64(uint32(v4))+88, uint32(i32(42341)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(0xf888)))
-		store32(mem, uint64(uint32(v4))+80, uint32(i32(42341)))
-		m._put(v4+i32(480), i32(73220), v4+i32(80))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(45824)))
+		store32(mem, uint64(uint32(v4))+88, uint32(i32(42379)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(63662)))
+		store32(mem, uint64(uint32(v4))+80, uint32(i32(42379)))
+		m._put(v4+i32(480), i32(73258), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16119,21 +16119,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(74228))))
+			t46 := int32(load32(mem, uint32(v2+i32(74260))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(74224))))
+			t47 := int32(load32(mem, uint32(v2+i32(74256))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(74232))))
+			t49 := int32(load32(mem, uint32(v2+i32(74264))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(73220), v4+i32(64))
+			m._put(v4+i32(480), i32(73258), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(74236)
+			v7 = v2 + i32(74268)
 			v2 = i32(0)
 		l12:
 			{
@@ -16154,11 +16154,11 @@ l0:
 			if v6 != i32(9) {
 				goto l13
 			}
-			store32(mem, uint64(uint32(v4))+60, uint32(i32(40357)))
-			store32(mem, uint64(uint32(v4))+56, uint32(i32(33658)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(63677)))
-			store32(mem, uint64(uint32(v4))+48, uint32(i32(33658)))
-			m._put(v4+i32(480), i32(73220), v4+i32(48))
+			store32(mem, uint64(uint32(v4))+60, uint32(i32(40395)))
+			store32(mem, uint64(uint32(v4))+56, uint32(i32(33696)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(63715)))
+			store32(mem, uint64(uint32(v4))+48, uint32(i32(33696)))
+			m._put(v4+i32(480), i32(73258), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16178,9 +16178,9 @@ l0:
 							if v2 != i32(19) {
 								goto l14
 							}
-							t57 := int32(mem[uint64(uint32(i32(0)))+41885])
+							t57 := int32(mem[uint64(uint32(i32(0)))+41923])
 							mem[uint64(uint32(v4))+772] = byte(t57)
-							t58 := int32(load32(mem, uint64(uint32(i32(0)))+41881))
+							t58 := int32(load32(mem, uint64(uint32(i32(0)))+41919))
 							store32(mem, uint64(uint32(v4))+768, uint32(t58))
 							goto l15
 						}
@@ -16191,12 +16191,12 @@ l0:
 						v6 = t60
 						store32(mem, uint64(uint32(t59))+32, uint32(v6))
 						store32(mem, uint64(uint32(v4))+36, uint32(v7-v6*i32(1000000)))
-						_ = m._snprintf(v4+i32(768), i32(24), i32(27377), v4+i32(32))
+						_ = m._snprintf(v4+i32(768), i32(24), i32(27415), v4+i32(32))
 						mem = m.memory
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(29644), t62, i32(45758), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(29682), t62, i32(45796), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16204,7 +16204,7 @@ l0:
 						goto l16
 					}
 				}
-				m._put(v4+i32(480), i32(40102), i32(0))
+				m._put(v4+i32(480), i32(0x9ccc), i32(0))
 				mem = m.memory
 				t63 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._put_labels(v4+i32(480), t63, i32(0), i32(0))
@@ -16216,10 +16216,10 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(73201), v4+i32(16))
+				m._put(v4+i32(480), i32(73239), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
-				m._line(v4+i32(480), i32(28341), t67, i32(0), i32(0), v5)
+				m._line(v4+i32(480), i32(28379), t67, i32(0), i32(0), v5)
 				mem = m.memory
 				v9 = v9 + i32(1)
 				if v9 != v1 {
@@ -16233,11 +16233,11 @@ l0:
 				goto l13
 			}
 		}
-		store32(mem, uint64(uint32(v4))+12, uint32(i32(40357)))
-		store32(mem, uint64(uint32(v4))+8, uint32(i32(33658)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(63677)))
-		store32(mem, uint32(v4), uint32(i32(33658)))
-		m._put(v4+i32(480), i32(73220), v4)
+		store32(mem, uint64(uint32(v4))+12, uint32(i32(40395)))
+		store32(mem, uint64(uint32(v4))+8, uint32(i32(33696)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(63715)))
+		store32(mem, uint32(v4), uint32(i32(33696)))
+		m._put(v4+i32(480), i32(73258), v4)
 		mem = m.memory
 	}
 l1:
@@ -16314,7 +16314,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(50462)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(50459)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16365,7 +16365,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(73214), v6)
+	m._put(v0, i32(73252), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16375,15 +16375,15 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	m.___stack_pointer = v4
 	mem := m.memory
 	store32(mem, uint32(v4+i32(20)), uint32(v3))
-	store32(mem, uint32(v4), uint32(i32(28879)))
+	store32(mem, uint32(v4), uint32(i32(28917)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(46242)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(46280)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
 	store32(mem, uint64(uint32(t2))+4, uint32(v5))
-	v6 = i32(16994)
+	v6 = i32(17032)
 	v1 = i32(0)
 l10:
 	{
@@ -16473,7 +16473,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(72906)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(72944)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16571,7 +16571,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(72907)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(72945)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16586,7 +16586,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(64412)
+		v6 = i32(64450)
 	}
 l0:
 	{
@@ -16621,9 +16621,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(73199)
+		p77 := i32(73237)
 		if v3 != 0 {
-			p77 = i32(72909)
+			p77 = i32(72947)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16708,7 +16708,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(74193))])
+					t3 := int32(mem[uint32(v8<<3+i32(74225))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16739,7 +16739,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(74196))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(74228))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16793,9 +16793,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(74160))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(74192))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(74160))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(74192))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16829,14 +16829,14 @@ func (m *Module) _put_value(v0, v1 int32) {
 				goto l13
 			}
 		l11:
-			v6 = i32(40028)
+			v6 = i32(40066)
 			switch v3 {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(50902)
+				p34 := i32(50899)
 				if v8 == i32(34) {
-					p34 = i32(72903)
+					p34 = i32(72941)
 				}
 				v6 = p34
 				fallthrough
@@ -16891,14 +16891,14 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(1056)
 	m.___stack_pointer = v2
-	v3 = i32(31964)
+	v3 = i32(32002)
 	mem := m.memory
 	{
 		t1 := int32(mem[uint64(uint32(v0))+69653])
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(45075)
+		v3 = i32(45113)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -16906,7 +16906,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(45044)
+			p4 = i32(45082)
 		}
 		v3 = p4
 	}
@@ -16920,7 +16920,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(48397), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(48435), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -16929,7 +16929,7 @@ l0:
 		mem = m.memory
 	l2:
 		store32(mem, uint32(v2), uint32(v2+i32(24)|i32(4)))
-		m._rlk_warn(v0+i32(54096), i32(4), i64(0), v3, i32(35408), v2)
+		m._rlk_warn(v0+i32(54096), i32(4), i64(0), v3, i32(35446), v2)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(1056)
@@ -16987,7 +16987,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(80640)
+				v6 = i32(80688)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -17007,7 +17007,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(73029))
+							t11 := m._strstr(v4, i32(73067))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -17021,12 +17021,12 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						v5 = t13
 						store32(mem, uint64(uint32(v3))+16, uint32(v6))
 						t15 := v3
-						p14 := i32(30456)
+						p14 := i32(30494)
 						if v5 != 0 {
-							p14 = i32(54314)
+							p14 = i32(54311)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
-						_ = m._snprintf(v3+i32(32), i32(1024), i32(34691), v3+i32(16))
+						_ = m._snprintf(v3+i32(32), i32(1024), i32(34729), v3+i32(16))
 						mem = m.memory
 						goto l4
 					}
@@ -17046,7 +17046,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 				goto l8
 			}
 			store32(mem, uint32(v3), uint32(v3+i32(32)))
-			t17 := m._rlk_error(v2, v8, i32(35408), v3)
+			t17 := m._rlk_error(v2, v8, i32(35446), v3)
 			mem = m.memory
 			v9 = t17
 			goto l8
@@ -17147,7 +17147,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 		if v7&i32(1) == 0 {
 			goto l8
 		}
-		t32 := m._rlk_error(v2, i32(-1), i32(39260), i32(0))
+		t32 := m._rlk_error(v2, i32(-1), i32(39298), i32(0))
 		v9 = t32
 	}
 l8:
@@ -17197,7 +17197,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 			}
 			t5 := int32(mem[uint32(v1+v6+i32(221712))])
 			store32(mem, uint32(v4), uint32(t5))
-			t6 := m._rlk_error(v3, i32(-1), i32(44529), v4)
+			t6 := m._rlk_error(v3, i32(-1), i32(44567), v4)
 			mem = m.memory
 			v8 = t6
 			goto l4
@@ -17298,7 +17298,7 @@ func (m *Module) _rlk_tls_check_change(v0, v1, v2, v3 int32) int32 {
 		if v9&i32(1) == 0 {
 			goto l4
 		}
-		t21 := m._rlk_error(v3, i32(-1), i32(39260), i32(0))
+		t21 := m._rlk_error(v3, i32(-1), i32(39298), i32(0))
 		v8 = t21
 	}
 l4:
@@ -17333,7 +17333,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(80640)
+	v4 = i32(80688)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17383,13 +17383,13 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(73408)
+			p10 := i32(73446)
 			if v5 != 0 {
-				p10 = i32(73198)
+				p10 = i32(73236)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
-			_ = m._snprintf(v0+v5, i32(640)-v5, i32(34404), v2+i32(48))
+			_ = m._snprintf(v0+v5, i32(640)-v5, i32(34442), v2+i32(48))
 			mem = m.memory
 		}
 	l1:
@@ -17405,7 +17405,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(52617), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(52614), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17422,7 +17422,7 @@ l7:
 				goto l4
 			}
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(192), i32(32), i32(31506), v2+i32(32))
+			_ = m._snprintf(v2+i32(192), i32(32), i32(31544), v2+i32(32))
 			mem = m.memory
 			v5 = v2 + i32(192)
 		}
@@ -17459,13 +17459,13 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(73408)
+		p25 := i32(73446)
 		if v5 != 0 {
-			p25 = i32(73198)
+			p25 = i32(73236)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
-		_ = m._snprintf(v0+v5, i32(640)-v5, i32(34404), v2+i32(16))
+		_ = m._snprintf(v0+v5, i32(640)-v5, i32(34442), v2+i32(16))
 		mem = m.memory
 	}
 l0:
@@ -17487,14 +17487,14 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(49460)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(49498)))
 		t30 := v2
-		p29 := i32(73408)
+		p29 := i32(73446)
 		if v4 != 0 {
-			p29 = i32(73182)
+			p29 = i32(73220)
 		}
 		store32(mem, uint32(t30), uint32(p29))
-		_ = m._snprintf(v0+v4, i32(640)-v4, i32(34404), v2)
+		_ = m._snprintf(v0+v4, i32(640)-v4, i32(34442), v2)
 	}
 l9:
 	m.___stack_pointer = v2 + i32(368)
@@ -17507,7 +17507,7 @@ func (m *Module) _look_up(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	_ = m._snprintf(v0, i32(64), i32(34451), v2)
+	_ = m._snprintf(v0, i32(64), i32(34489), v2)
 	mem = m.memory
 	v1 = v0
 l2:
@@ -17579,7 +17579,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(82080)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(82128)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17628,7 +17628,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(80640)
+	v4 = i32(80688)
 	mem := m.memory
 	{
 	l3:
@@ -17643,7 +17643,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
 			store32(mem, uint64(uint32(v0))+128, uint32(v1))
 			store32(mem, uint64(uint32(v2))+32, uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(35408), v2+i32(32))
+			_ = m._snprintf(v0, i32(128), i32(35446), v2+i32(32))
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(v3))
 			goto l1
@@ -17674,13 +17674,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				goto l2
 			}
 			store32(mem, uint64(uint32(v2))+16, uint32(v5))
-			_ = m._snprintf(v2+i32(48), i32(128), i32(31778), v2+i32(16))
+			_ = m._snprintf(v2+i32(48), i32(128), i32(31816), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(80640)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(80688)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
-			_ = m._snprintf(v0, i32(128), i32(35408), v2)
+			_ = m._snprintf(v0, i32(128), i32(35446), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(6)))
 			goto l1
@@ -17733,23 +17733,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+80640))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+80688))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+64977))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+65015))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+64969))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+65007))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+64961))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+64999))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+64953))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+64991))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+64945))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+64983))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+64937))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+64975))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+64929))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+64967))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17760,19 +17760,19 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+80640))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+80688))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32220))
+			t26 := int32(load16(mem, uint64(uint32(i32(0)))+32258))
 			store16(mem, uint32(v0+i32(32)), uint16(t26))
-			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32212))
+			t27 := int64(load64(mem, uint64(uint32(i32(0)))+32250))
 			store64(mem, uint32(v0+i32(24)), uint64(t27))
-			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32204))
+			t28 := int64(load64(mem, uint64(uint32(i32(0)))+32242))
 			store64(mem, uint32(v0+i32(16)), uint64(t28))
-			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32196))
+			t29 := int64(load64(mem, uint64(uint32(i32(0)))+32234))
 			store64(mem, uint32(v0+i32(8)), uint64(t29))
-			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32188))
+			t30 := int64(load64(mem, uint64(uint32(i32(0)))+32226))
 			store64(mem, uint32(v0), uint64(t30))
 			goto l1
 		}
@@ -17819,15 +17819,15 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			l14:
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(35444)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(35482)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+49329))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+49367))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+49321))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+49359))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+49313))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+49351))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+49305))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+49343))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17849,33 +17849,33 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(45016)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(45054)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
-				t45 := int32(load32(mem, uint64(uint32(i32(0)))+38545))
+				t45 := int32(load32(mem, uint64(uint32(i32(0)))+38583))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
-				t46 := int64(load64(mem, uint64(uint32(i32(0)))+38537))
+				t46 := int64(load64(mem, uint64(uint32(i32(0)))+38575))
 				store64(mem, uint32(v0+i32(8)), uint64(t46))
-				t47 := int64(load64(mem, uint64(uint32(i32(0)))+38529))
+				t47 := int64(load64(mem, uint64(uint32(i32(0)))+38567))
 				store64(mem, uint32(v0), uint64(t47))
 				goto l1
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(80640)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(80688)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
-		t49 := int64(load64(mem, uint64(uint32(i32(0)))+33650))
+		t49 := int64(load64(mem, uint64(uint32(i32(0)))+33688))
 		store64(mem, uint32(v0+i32(37)), uint64(t49))
-		t50 := int64(load64(mem, uint64(uint32(i32(0)))+33645))
+		t50 := int64(load64(mem, uint64(uint32(i32(0)))+33683))
 		store64(mem, uint32(v0+i32(32)), uint64(t50))
-		t51 := int64(load64(mem, uint64(uint32(i32(0)))+33637))
+		t51 := int64(load64(mem, uint64(uint32(i32(0)))+33675))
 		store64(mem, uint32(v0+i32(24)), uint64(t51))
-		t52 := int64(load64(mem, uint64(uint32(i32(0)))+33629))
+		t52 := int64(load64(mem, uint64(uint32(i32(0)))+33667))
 		store64(mem, uint32(v0+i32(16)), uint64(t52))
-		t53 := int64(load64(mem, uint64(uint32(i32(0)))+33621))
+		t53 := int64(load64(mem, uint64(uint32(i32(0)))+33659))
 		store64(mem, uint32(v0+i32(8)), uint64(t53))
-		t54 := int64(load64(mem, uint64(uint32(i32(0)))+33613))
+		t54 := int64(load64(mem, uint64(uint32(i32(0)))+33651))
 		store64(mem, uint32(v0), uint64(t54))
 	}
 l1:
@@ -17884,7 +17884,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(82080)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(82128)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -17926,7 +17926,7 @@ func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 			}
 		}
 	l1:
-		t5 := m._rlk_error(v2, i32(-1), i32(17252), i32(0))
+		t5 := m._rlk_error(v2, i32(-1), i32(17290), i32(0))
 		v3 = t5
 	}
 l0:
@@ -17938,7 +17938,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(82080)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(82128)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -17980,7 +17980,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 				}
 			}
 		l1:
-			t6 := m._rlk_error(v2, i32(-1), i32(17252), i32(0))
+			t6 := m._rlk_error(v2, i32(-1), i32(17290), i32(0))
 			mem = m.memory
 			v1 = t6
 			if v1 != 0 {
@@ -18012,7 +18012,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 		t9 := int32(load32(mem, uint64(uint32(v3))+136))
 		store32(mem, uint32(v3), uint32(t9))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(8)))
-		t10 := m._rlk_error(v2, i32(-1), i32(35114), v3)
+		t10 := m._rlk_error(v2, i32(-1), i32(35152), v3)
 		v1 = t10
 	}
 l3:
@@ -18078,7 +18078,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				}
 				t9 := int32(load32(mem, uint64(uint32(p7))+56))
 				store32(mem, uint64(uint32(t8))+56, uint32(t9))
-				v3 = i32(17322)
+				v3 = i32(17360)
 				goto l4
 			}
 		l0:
@@ -18088,7 +18088,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 				if v4 == 0 {
 					goto l5
 				}
-				v3 = i32(32158)
+				v3 = i32(32196)
 				t11 := int32(load32(mem, uint64(uint32(v0))+32))
 				v1 = t11
 				if uint32(v1+i32(-65)) < uint32(i32(-64)) {
@@ -18098,16 +18098,16 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(48935), i32(14))
+					t12 := m._memcmp(v4, i32(48973), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
 					}
-					v3 = i32(38363)
+					v3 = i32(38401)
 					goto l4
 				}
 			l6:
-				v3 = i32(38427)
+				v3 = i32(38465)
 				t13 := int32(mem[uint64(uint32(v0))+60])
 				if t13 != 0 {
 					goto l4
@@ -18119,7 +18119,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 			if t14 == 0 {
 				goto l7
 			}
-			v3 = i32(38549)
+			v3 = i32(38587)
 			t15 := int32(mem[uint64(uint32(v0))+25])
 			if t15 == 0 {
 				goto l7
@@ -18129,7 +18129,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 		t16 := int32(load32(mem, uint64(uint32(v0))+56))
 		v4 = t16
 		store32(mem, uint32(v2), uint32(v3))
-		t17 := m._rlk_error(v4, i32(-1), i32(35408), v2)
+		t17 := m._rlk_error(v4, i32(-1), i32(35446), v2)
 		v4 = t17
 	}
 l7:
@@ -18152,7 +18152,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v4))
 			store32(mem, uint32(v3), uint32(v1))
-			t2 := m._rlk_error(v2, i32(-1), i32(33481), v3)
+			t2 := m._rlk_error(v2, i32(-1), i32(33519), v3)
 			mem = m.memory
 			v4 = t2
 			goto l1
@@ -18184,7 +18184,7 @@ func (m *Module) _rlk_lock_ttl_check(v0, v1, v2 int32) int32 {
 		}
 	l2:
 		store32(mem, uint64(uint32(v3))+16, uint32(v1))
-		t8 := m._rlk_error(v2, i32(-1), i32(31770), v3+i32(16))
+		t8 := m._rlk_error(v2, i32(-1), i32(31808), v3+i32(16))
 		v4 = t8
 	}
 l1:
@@ -18217,16 +18217,16 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(80640)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(80688)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
-			_ = m._snprintf(v2+i32(48), i32(1024), i32(35080), v2+i32(32))
+			_ = m._snprintf(v2+i32(48), i32(1024), i32(35118), v2+i32(32))
 			mem = m.memory
 			t6 := int32(load32(mem, uint32(v1)))
 			v4 = t6
 			t7 := int32(load32(mem, uint32(v0+i32(1228))))
 			store32(mem, uint64(uint32(v2))+16, uint32(t7))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			_ = m._rlk_error(v1, v4, i32(35114), v2+i32(16))
+			_ = m._rlk_error(v1, v4, i32(35152), v2+i32(16))
 			mem = m.memory
 			goto l0
 		}
@@ -18237,7 +18237,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 		t10 := int32(load32(mem, uint32(v1)))
 		v0 = t10
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		_ = m._rlk_error(v1, v0, i32(35408), v2)
+		_ = m._rlk_error(v1, v0, i32(35446), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(1072)
@@ -18253,7 +18253,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(54513), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(54510), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18305,7 +18305,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(54979))
+						t10 := m._rlk_environment_get(i32(54976))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18314,12 +18314,12 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(45522), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(45560), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
 						}
-						v6 = i32(41858)
+						v6 = i32(41896)
 						goto l5
 					}
 				l5:
@@ -18341,7 +18341,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18364,7 +18364,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v7 != 0 {
 							goto l10
 						}
-						v1 = i32(40367)
+						v1 = i32(40405)
 						{
 							if v6 == i32(2) {
 								goto l11
@@ -18380,7 +18380,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						v6 = t21
 						store32(mem, uint64(uint32(v3))+68, uint32(v1))
 						store32(mem, uint64(uint32(v3))+64, uint32(v6))
-						t22 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(64))
+						t22 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(64))
 						mem = m.memory
 						v1 = t22
 						goto l6
@@ -18401,9 +18401,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						t26 := m._rlk_path_shown(v3+i32(832), v6)
 						mem = m.memory
 						v1 = t26
-						store32(mem, uint64(uint32(v3))+180, uint32(i32(41267)))
+						store32(mem, uint64(uint32(v3))+180, uint32(i32(41305)))
 						store32(mem, uint64(uint32(v3))+176, uint32(v1))
-						t27 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(176))
+						t27 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(176))
 						mem = m.memory
 						v1 = t27
 						goto l13
@@ -18430,7 +18430,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18440,7 +18440,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							v7 = t34
 							store32(mem, uint64(uint32(v3))+84, uint32(v1))
 							store32(mem, uint64(uint32(v3))+80, uint32(v7))
-							t35 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(80))
+							t35 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(80))
 							mem = m.memory
 							v1 = t35
 							goto l16
@@ -18454,9 +18454,9 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(57130)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(57127)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
-							t38 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(96))
+							t38 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(96))
 							mem = m.memory
 							v1 = t38
 							goto l16
@@ -18473,7 +18473,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							mem = m.memory
 							store32(mem, uint64(uint32(v3))+160, uint32(t41))
 							store32(mem, uint64(uint32(v3))+164, uint32(v3+i32(320)))
-							t42 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(160))
+							t42 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(160))
 							mem = m.memory
 							v1 = t42
 							goto l16
@@ -18504,10 +18504,10 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(80640)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(80688)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
-								_ = m._snprintf(v3+i32(320), i32(512), i32(35080), v3+i32(144))
+								_ = m._snprintf(v3+i32(320), i32(512), i32(35118), v3+i32(144))
 								mem = m.memory
 								goto l21
 							}
@@ -18515,7 +18515,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t49 := int32(load32(mem, uint64(uint32(v3))+312))
 							store32(mem, uint64(uint32(v3))+128, uint32(t49))
 							store32(mem, uint64(uint32(v3))+132, uint32(v3+i32(184)))
-							_ = m._snprintf(v3+i32(320), i32(512), i32(35114), v3+i32(128))
+							_ = m._snprintf(v3+i32(320), i32(512), i32(35152), v3+i32(128))
 							mem = m.memory
 						}
 					l21:
@@ -18524,7 +18524,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+112, uint32(t52))
 						store32(mem, uint64(uint32(v3))+116, uint32(v3+i32(320)))
-						t53 := m._rlk_error(v2, i32(-1), i32(35114), v3+i32(112))
+						t53 := m._rlk_error(v2, i32(-1), i32(35152), v3+i32(112))
 						mem = m.memory
 						v1 = t53
 					}
@@ -18584,7 +18584,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(52762))
+				t62 := m._rlk_environment_get(i32(52759))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18597,7 +18597,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(52762)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(52759)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18613,7 +18613,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(64317)
+								v1 = i32(64355)
 								goto l27
 							}
 						l28:
@@ -18626,7 +18626,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						}
 					l27:
 						store32(mem, uint64(uint32(v3))+48, uint32(v1))
-						t69 := m._rlk_error(v2, i32(-1), i32(35393), v3+i32(48))
+						t69 := m._rlk_error(v2, i32(-1), i32(35431), v3+i32(48))
 						mem = m.memory
 						v1 = t69
 						goto l30
@@ -18645,16 +18645,16 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if t72 != 0 {
 							goto l31
 						}
-						store32(mem, uint64(uint32(v3))+32, uint32(i32(32743)))
-						t73 := m._rlk_error(v2, i32(-1), i32(45438), v3+i32(32))
+						store32(mem, uint64(uint32(v3))+32, uint32(i32(32781)))
+						t73 := m._rlk_error(v2, i32(-1), i32(45476), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
 					}
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(32743)))
-					t74 := m._rlk_error(v2, i32(-1), i32(52636), v3+i32(16))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(32781)))
+					t74 := m._rlk_error(v2, i32(-1), i32(52633), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18702,7 +18702,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				store32(mem, uint64(uint32(v3))+4, uint32(v6))
 				store32(mem, uint32(v3), uint32(v8))
 				v1 = i32(-1)
-				_ = m._rlk_error(v2, i32(-1), i32(34942), v3)
+				_ = m._rlk_error(v2, i32(-1), i32(34980), v3)
 				mem = m.memory
 				m._rlk_settings_place(v4, v2)
 				mem = m.memory
@@ -18851,7 +18851,7 @@ func (m *Module) _rlk_settings_for(v0, v1, v2 int32) int32 {
 			store32(mem, uint64(uint32(v3))+8, uint32(v4))
 			store32(mem, uint64(uint32(v3))+4, uint32(v6))
 			store32(mem, uint32(v3), uint32(v5))
-			t15 := m._rlk_error(v2, i32(-1), i32(33366), v3)
+			t15 := m._rlk_error(v2, i32(-1), i32(33404), v3)
 			mem = m.memory
 			v1 = t15
 			if v1 == 0 {
@@ -18902,7 +18902,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(46233)
+					v3 = i32(46271)
 					goto l0
 				}
 			l1:
@@ -18916,7 +18916,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 		l0:
 			store32(mem, uint64(uint32(v5))+4, uint32(v3))
 			store32(mem, uint32(v5), uint32(v2))
-			t3 := m._rlk_error(v4, i32(-1), i32(35114), v5)
+			t3 := m._rlk_error(v4, i32(-1), i32(35152), v5)
 			mem = m.memory
 			v3 = t3
 			goto l3
@@ -19020,18 +19020,18 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 			}
 		l0:
 			t2 := v3
-			p1 := i32(33589)
+			p1 := i32(33627)
 			if v0 != 0 {
-				p1 = i32(27533)
+				p1 = i32(27571)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(54528), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(54525), v3)
 			v0 = t3
 			goto l2
 		}
 	l1:
 		t4 := m._rlk_node_list_add(v3+i32(8), v1)
-		t5 := m._hand_out_list(v0, v3+i32(8), i32(33589), t4, v2)
+		t5 := m._hand_out_list(v0, v3+i32(8), i32(33627), t4, v2)
 		v0 = t5
 	}
 l2:
@@ -19053,7 +19053,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			goto l0
 		}
 		v1 = i32(0)
-		_ = m._snprintf(v3, v4, i32(27499), i32(0))
+		_ = m._snprintf(v3, v4, i32(27537), i32(0))
 		mem = m.memory
 		goto l1
 	l0:
@@ -19072,7 +19072,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				{
 					if v1 == 0 {
 						v1 = i32(0)
-						_ = m._snprintf(v3, v4, i32(17224), i32(0))
+						_ = m._snprintf(v3, v4, i32(17262), i32(0))
 						mem = m.memory
 						goto l1
 					}
@@ -19081,9 +19081,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(80640)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(80688)+i32(328))))
 					v12 = t8
-					v13 = i32(80640) + i32(4)
+					v13 = i32(80688) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -19142,7 +19142,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											v2 = i32(0)
 											v19 = i32(0)
 											{
-												t17 := m._strncmp(v1, i32(28056), i32(6))
+												t17 := m._strncmp(v1, i32(28094), i32(6))
 												mem = m.memory
 												if t17 != 0 {
 													goto l10
@@ -19174,7 +19174,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(64393), i32(2))
+											t22 := m._strncmp(v1, i32(64431), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19256,7 +19256,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(64374), i32(8))
+																				t35 := m._strncmp(v20, i32(64412), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19323,9 +19323,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(62837)
+										p40 := i32(62875)
 										if t39 != 0 {
-											p40 = i32(63043)
+											p40 = i32(63081)
 										}
 										v1 = p40
 										goto l30
@@ -19334,14 +19334,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(63043)
+										v1 = i32(63081)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(73408)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(73408)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(73446)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(73446)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34368), v5+i32(256))
+									_ = m._snprintf(v3, v4, i32(34406), v5+i32(256))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19355,11 +19355,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								case 2:
 									goto l32
 								default:
-									store32(mem, uint64(uint32(v5))+12, uint32(i32(34527)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(73408)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(73408)))
+									store32(mem, uint64(uint32(v5))+12, uint32(i32(34565)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(73446)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(73446)))
 									store32(mem, uint32(v5), uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34368), v5)
+									_ = m._snprintf(v3, v4, i32(34406), v5)
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19383,9 +19383,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(46242)
+										p44 := i32(46280)
 										if v1 == i32(24) {
-											p44 = i32(33589)
+											p44 = i32(33627)
 										}
 										v20 = p44
 									}
@@ -19468,7 +19468,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															case 0, 2:
 																goto l55
 															default:
-																v17 = i32(42378)
+																v17 = i32(42416)
 																v19 = v16 + v2
 																t62 := int32(mem[uint32(v19)])
 																if t62 == 0 {
@@ -19541,7 +19541,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		if v2 == i32(59) {
 																			goto l65
 																		}
-																		v17 = i32(42400)
+																		v17 = i32(42438)
 																		goto l57
 																	}
 																	v2 = v2 + v18
@@ -19600,7 +19600,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																if t79 != 0 {
 																	goto l69
 																}
-																v17 = i32(42048)
+																v17 = i32(42086)
 																goto l57
 															}
 														l69:
@@ -19677,7 +19677,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(45087)
+																			v17 = i32(45125)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19687,11 +19687,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																			goto l72
 																		}
-																		v17 = i32(41397)
+																		v17 = i32(41435)
 																		goto l72
 																	}
 																}
-																v17 = i32(27675)
+																v17 = i32(27713)
 																goto l72
 															}
 														l70:
@@ -19712,7 +19712,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(80640)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(80688)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19742,7 +19742,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(45087)
+																		v17 = i32(45125)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19752,7 +19752,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																		}
 																		goto l26
 																	}
-																	v17 = i32(41397)
+																	v17 = i32(41435)
 																	goto l57
 																}
 															}
@@ -19766,14 +19766,14 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(80640)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(80688)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(46242)
+													p109 := i32(46280)
 													if v21 == i32(24) {
-														p109 = i32(33589)
+														p109 = i32(33627)
 													}
 													v1 = p109
 												}
@@ -19784,12 +19784,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(73408)
+												p111 := i32(73446)
 												if v2 != 0 {
-													p111 = i32(73182)
+													p111 = i32(73220)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
-												_ = m._snprintf(v3, v4, i32(34368), v5+i32(192))
+												_ = m._snprintf(v3, v4, i32(34406), v5+i32(192))
 												mem = m.memory
 												v1 = i32(0)
 												goto l1
@@ -19847,20 +19847,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(46242)
+											p54 := i32(46280)
 											if v21 == i32(24) {
-												p54 = i32(33589)
+												p54 = i32(33627)
 											}
 											v1 = p54
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(73408)
+											p57 := i32(73446)
 											if t56 != 0 {
-												p57 = i32(73182)
+												p57 = i32(73220)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
-											_ = m._snprintf(v3, v4, i32(34368), v5+i32(176))
+											_ = m._snprintf(v3, v4, i32(34406), v5+i32(176))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -19877,11 +19877,11 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(54320)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(73408)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(73408)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(54317)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(73446)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(73446)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
-									_ = m._snprintf(v3, v4, i32(34368), v5+i32(224))
+									_ = m._snprintf(v3, v4, i32(34406), v5+i32(224))
 									mem = m.memory
 									v1 = i32(0)
 									goto l1
@@ -19938,10 +19938,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(73182)))
-								store32(mem, uint64(uint32(v5))+244, uint32(i32(33589)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(73220)))
+								store32(mem, uint64(uint32(v5))+244, uint32(i32(33627)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
-								_ = m._snprintf(v3, v4, i32(34368), v5+i32(240))
+								_ = m._snprintf(v3, v4, i32(34406), v5+i32(240))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -19976,23 +19976,23 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(51289)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(51286)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(46242)
+								p127 := i32(46280)
 								if v2 != 0 {
-									p127 = i32(33589)
+									p127 = i32(33627)
 								}
 								v1 = p127
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(73408)
+								p130 := i32(73446)
 								if t129 != 0 {
-									p130 = i32(73182)
+									p130 = i32(73220)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
-								_ = m._snprintf(v3, v4, i32(34368), v5+i32(80))
+								_ = m._snprintf(v3, v4, i32(34406), v5+i32(80))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20011,22 +20011,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(80640)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(80688)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
 											t145 := int32(load32(mem, uint32(v0+i32(552))))
 											v19 = t145
-											store32(mem, uint64(uint32(v5))+44, uint32(i32(38955)))
+											store32(mem, uint64(uint32(v5))+44, uint32(i32(38993)))
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(73408)
+											p146 := i32(73446)
 											if v2 != 0 {
-												p146 = i32(73182)
+												p146 = i32(73220)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
-											_ = m._snprintf(v3, v4, i32(34368), v5+i32(32))
+											_ = m._snprintf(v3, v4, i32(34406), v5+i32(32))
 											mem = m.memory
 											v1 = i32(0)
 											goto l1
@@ -20034,22 +20034,22 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(80640)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(80688)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
 										t139 := int32(load32(mem, uint32(v0+i32(548))))
 										v19 = t139
-										store32(mem, uint64(uint32(v5))+60, uint32(i32(38936)))
+										store32(mem, uint64(uint32(v5))+60, uint32(i32(38974)))
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(73408)
+										p140 := i32(73446)
 										if v2 != 0 {
-											p140 = i32(73182)
+											p140 = i32(73220)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
-										_ = m._snprintf(v3, v4, i32(34368), v5+i32(48))
+										_ = m._snprintf(v3, v4, i32(34406), v5+i32(48))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20066,26 +20066,26 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(80640)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(80688)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
 										t154 := int32(load32(mem, uint32(v0+i32(560))))
 										t156 := v5
-										p155 := i32(28926)
+										p155 := i32(28964)
 										if t154 != 0 {
-											p155 = i32(40452)
+											p155 = i32(40490)
 										}
 										store32(mem, uint64(uint32(t156))+28, uint32(p155))
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(73408)
+										p157 := i32(73446)
 										if v19 != 0 {
-											p157 = i32(73182)
+											p157 = i32(73220)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
-										_ = m._snprintf(v3, v4, i32(34368), v5+i32(16))
+										_ = m._snprintf(v3, v4, i32(34406), v5+i32(16))
 										mem = m.memory
 										v1 = i32(0)
 										goto l1
@@ -20097,7 +20097,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l1
 								}
 								store32(mem, uint64(uint32(v5))+64, uint32(v2))
-								_ = m._snprintf(v3, v4, i32(35408), v5+i32(64))
+								_ = m._snprintf(v3, v4, i32(35446), v5+i32(64))
 								mem = m.memory
 								v1 = i32(0)
 								goto l1
@@ -20108,25 +20108,25 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(46242)
+				p161 := i32(46280)
 				if v19 == i32(24) {
-					p161 = i32(33589)
+					p161 = i32(33627)
 				}
 				v1 = p161
 			}
 		l47:
 			t162 := int32(mem[uint32(v1)])
 			v2 = t162
-			store32(mem, uint64(uint32(v5))+220, uint32(i32(44654)))
+			store32(mem, uint64(uint32(v5))+220, uint32(i32(44692)))
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(73408)
+			p163 := i32(73446)
 			if v2 != 0 {
-				p163 = i32(73182)
+				p163 = i32(73220)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
-			_ = m._snprintf(v3, v4, i32(34368), v5+i32(208))
+			_ = m._snprintf(v3, v4, i32(34406), v5+i32(208))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
@@ -20145,15 +20145,15 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(46242)
+						p167 := i32(46280)
 						if v1 == i32(24) {
-							p167 = i32(33589)
+							p167 = i32(33627)
 						}
 						v9 = p167
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(80640)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(80688)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20299,20 +20299,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(74368)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(74400)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(74368)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(74400)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
-			v20 = i32(33589)
-			v0 = i32(73408)
+			v20 = i32(33627)
+			v0 = i32(73446)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(80640)+v1)))
+				t188 := int32(load32(mem, uint32(i32(80688)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20322,9 +20322,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				v2 = t189
 				store32(mem, uint64(uint32(v5))+132, uint32(v20))
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
-				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(34404), v5+i32(128))
+				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(34442), v5+i32(128))
 				mem = m.memory
-				v0 = i32(73198)
+				v0 = i32(73236)
 				v20 = v19
 			}
 		l111:
@@ -20336,33 +20336,33 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			mem = m.memory
 			v1 = t191
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
-			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(34934), v5+i32(112))
+			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(34972), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(73408)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(73408)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(73446)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(73446)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
-			_ = m._snprintf(v3, v4, i32(34368), v5+i32(96))
+			_ = m._snprintf(v3, v4, i32(34406), v5+i32(96))
 			mem = m.memory
 			v1 = i32(0)
 			goto l1
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(57312), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(57309), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(73408)
+		p196 := i32(73446)
 		if v1 != 0 {
-			p196 = i32(73182)
+			p196 = i32(73220)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
-		_ = m._snprintf(v3, v4, i32(34368), v5+i32(144))
+		_ = m._snprintf(v3, v4, i32(34406), v5+i32(144))
 		v1 = i32(0)
 	}
 l1:
@@ -21558,7 +21558,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(74752)))
+		store32(mem, uint32(v7), uint32(i32(74784)))
 		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21732,7 +21732,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(121))])
 		if t12 != 0 {
-			m.___assert_fail(i32(48365), i32(50078), i32(404), i32(41190))
+			m.___assert_fail(i32(48403), i32(50075), i32(404), i32(41228))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22107,7 +22107,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(31484), i32(50078), i32(50), i32(39799))
+			m.___assert_fail(i32(31522), i32(50075), i32(50), i32(39837))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -22231,7 +22231,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(48365), i32(50078), i32(404), i32(41190))
+						m.___assert_fail(i32(48403), i32(50075), i32(404), i32(41228))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22258,7 +22258,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(31484), i32(50078), i32(50), i32(39799))
+			m.___assert_fail(i32(31522), i32(50075), i32(50), i32(39837))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -22477,7 +22477,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(74752) {
+				if t15 != i32(74784) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -22727,7 +22727,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(31484), i32(50078), i32(50), i32(39799))
+			m.___assert_fail(i32(31522), i32(50075), i32(50), i32(39837))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-104)
@@ -23434,7 +23434,7 @@ l22:
 		}
 		v6 = p45
 		if uint32(t46) < uint32(v6) {
-			m.___assert_fail(i32(31484), i32(50078), i32(50), i32(39799))
+			m.___assert_fail(i32(31522), i32(50075), i32(50), i32(39837))
 			panic("unreachable")
 		}
 		t47 := v0
@@ -24624,7 +24624,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(62606), i32(50132), i32(124), i32(28976))
+			m.___assert_fail(i32(62644), i32(50129), i32(124), i32(29014))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -24676,7 +24676,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 		t13 := m._rlk_random(v3)
 		mem = m.memory
 		store64(mem, uint32(v7), uint64(int64(uint64(t13)>>16)))
-		_ = m._snprintf(v0+i32(312), i32(13), i32(27086), v7)
+		_ = m._snprintf(v0+i32(312), i32(13), i32(27124), v7)
 		mem = m.memory
 		m._rlk_locks_init(v0)
 		mem = m.memory
@@ -25032,7 +25032,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(54456), i32(50132), i32(210), i32(41200))
+		m.___assert_fail(i32(54453), i32(50129), i32(210), i32(41238))
 		panic("unreachable")
 	}
 l0:
@@ -28488,7 +28488,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v1))+308))
 		store32(mem, uint64(uint32(v1))+308, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(74760)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(312)), uint32(i32(74792)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -28926,7 +28926,7 @@ l1:
 					mem = m.memory
 				}
 			l26:
-				m._rlk_node_down(v10, i32(74956))
+				m._rlk_node_down(v10, i32(74988))
 				mem = m.memory
 			}
 		l25:
@@ -28976,7 +28976,7 @@ l1:
 								store32(mem, uint32(v2), uint32(v17+i32(1)))
 								store32(mem, uint64(uint32(v2))+4, uint32(v8+i32(44)))
 								store32(mem, uint64(uint32(v2))+8, uint32(v13))
-								m._rlk_trace(v16, i32(27329), v2)
+								m._rlk_trace(v16, i32(27367), v2)
 								mem = m.memory
 								store64(mem, uint32(v10+i32(1568)), uint64(i64(0)))
 								{
@@ -29003,7 +29003,7 @@ l1:
 										m._rlk_retry_reset(v10 + i32(176))
 										mem = m.memory
 										mem[uint64(uint32(v10))+13] = byte(i32(0))
-										m._rlk_node_down(v10, i32(75152))
+										m._rlk_node_down(v10, i32(75184))
 										mem = m.memory
 										goto l32
 									case 0:
@@ -29453,7 +29453,7 @@ l1:
 					t197 := v9
 					v8 = t196 + i32(1)
 					store32(mem, uint64(uint32(t197))+308, uint32(v8))
-					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(75348)), uint32(i32(196)))
+					memory_copy(mem, uint32(v9+i32(312)), uint32(i32(75380)), uint32(i32(196)))
 				}
 			l61:
 				v4 = i64(1)
@@ -30412,15 +30412,15 @@ l4:
 		v6 = t69
 		t70 := int64(load64(mem, uint64(uint32(v0))+72))
 		t72 := v3 + i32(16)
-		p71 := i32(73408)
+		p71 := i32(73446)
 		if uint64(t70) < uint64(v4) {
-			p71 = i32(17467)
+			p71 = i32(17505)
 		}
 		store32(mem, uint32(t72), uint32(p71))
 		t73 := int64(uint64(v4-v2) / uint64(i64(1000)))
 		store64(mem, uint64(uint32(v3))+8, uint64(t73))
 		store32(mem, uint32(v3), uint32(v6+i32(1)))
-		m._rlk_trace(v1, i32(33994), v3)
+		m._rlk_trace(v1, i32(34032), v3)
 		mem = m.memory
 		mem[uint64(uint32(v0))+168] = byte(i32(0))
 		v4 = i64(-1)
@@ -30565,12 +30565,12 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t20 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t20+i32(1)))
 		t22 := v2
-		p21 := i32(32222)
+		p21 := i32(32260)
 		if uint64(v5) < uint64(v6) {
-			p21 = i32(73408)
+			p21 = i32(73446)
 		}
 		store32(mem, uint64(uint32(t22))+4, uint32(p21))
-		m._rlk_trace(v3, i32(34427), v2)
+		m._rlk_trace(v3, i32(34465), v2)
 		mem = m.memory
 		store64(mem, uint64(uint32(v0))+160, uint64(i64(-1)))
 		{
@@ -30996,7 +30996,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(73408)
+	v4 = i32(73446)
 	{
 		if v5 != 0 {
 			goto l0
@@ -31023,13 +31023,13 @@ l0:
 		v5 = t8
 		store32(mem, uint64(uint32(v3))+64, uint32(v4))
 		store32(mem, uint64(uint32(v3))+68, uint32(v5+i32(1)))
-		_ = m._snprintf(v3+i32(80), i32(64), i32(27399), v3+i32(64))
+		_ = m._snprintf(v3+i32(80), i32(64), i32(27437), v3+i32(64))
 		mem = m.memory
 		goto l2
 	}
 l1:
 	store32(mem, uint64(uint32(v3))+48, uint32(v4))
-	_ = m._snprintf(v3+i32(80), i32(64), i32(35408), v3+i32(48))
+	_ = m._snprintf(v3+i32(80), i32(64), i32(35446), v3+i32(48))
 	mem = m.memory
 l2:
 	v6 = v0 + i32(528)
@@ -31073,7 +31073,7 @@ l2:
 	}
 l3:
 	store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(80)))
-	_ = m._snprintf(v6, i32(64), i32(35408), v3+i32(32))
+	_ = m._snprintf(v6, i32(64), i32(35446), v3+i32(32))
 	mem = m.memory
 	t24 := int32(load32(mem, uint32(v0)))
 	m._find_moved(t24, v2)
@@ -31143,7 +31143,7 @@ l5:
 			t34 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v0))+656, uint32(t34))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v0+i32(660), i32(192), i32(35408), v3+i32(16))
+			_ = m._snprintf(v0+i32(660), i32(192), i32(35446), v3+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -31158,7 +31158,7 @@ l5:
 		v4 = t36
 		store32(mem, uint64(uint32(t37))+20, uint32(v4))
 		store32(mem, uint32(v3), uint32(v4+i32(1)))
-		_ = m._snprintf(v0+i32(660), i32(192), i32(27941), v3)
+		_ = m._snprintf(v0+i32(660), i32(192), i32(27979), v3)
 		mem = m.memory
 	}
 l11:
@@ -32843,7 +32843,7 @@ l1:
 	}
 	t10 := int64(uint64(p9) / uint64(i64(1000)))
 	store64(mem, uint32(t8), uint64(t10))
-	m._rlk_trace(v5, i32(31671), v2)
+	m._rlk_trace(v5, i32(31709), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_lease_is_long_enough(v0 int32, v1 int64) int32 {
@@ -34631,7 +34631,7 @@ func (m *Module) _rlk_leave_if_over(v0 int32, v1 int64) int32 {
 		v7 = t34
 		t35 := int32(load32(mem, uint64(uint32(v0))+4))
 		store32(mem, uint32(v2), uint32(t35+i32(1)))
-		m._rlk_trace(v7, i32(27834), v2)
+		m._rlk_trace(v7, i32(27872), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -35774,7 +35774,7 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(49292), i32(50151), i32(218), i32(46188))
+		m.___assert_fail(i32(49330), i32(50148), i32(218), i32(46226))
 		mem = m.memory
 		panic("unreachable")
 	}
@@ -36566,7 +36566,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(62580), i32(50115), i32(133), i32(46173))
+			m.___assert_fail(i32(62618), i32(50112), i32(133), i32(46211))
 			panic("unreachable")
 		}
 		{
@@ -37234,7 +37234,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28364), i32(50204), i32(322), i32(35517))
+			m.___assert_fail(i32(28402), i32(50201), i32(322), i32(35555))
 			panic("unreachable")
 		}
 		{
@@ -37318,7 +37318,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				mem[uint64(uint32(v0))+13] = byte(i32(0))
 				t21 := int32(load32(mem, uint64(uint32(v0))+4))
 				store32(mem, uint64(uint32(v4))+32, uint32(t21+i32(1)))
-				m._rlk_trace(v8, i32(39809), v4+i32(32))
+				m._rlk_trace(v8, i32(39847), v4+i32(32))
 				mem = m.memory
 				if v3 == i64(-1) {
 					goto l4
@@ -37361,7 +37361,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 					store32(mem, uint64(uint32(v0))+1240, uint32(t28))
 					t29 := int64(load64(mem, uint64(uint32(v2))+44))
 					store64(mem, uint64(uint32(v4))+16, uint64(i64_rotl(t29, i64(32))))
-					_ = m._snprintf(v0+i32(1244), i32(192), i32(33879), v4+i32(16))
+					_ = m._snprintf(v0+i32(1244), i32(192), i32(33917), v4+i32(16))
 					mem = m.memory
 					goto l7
 				}
@@ -37385,7 +37385,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 				store32(mem, uint64(uint32(v0))+656, uint32(t34))
 				t35 := int64(load64(mem, uint64(uint32(v2))+44))
 				store64(mem, uint32(v4), uint64(i64_rotl(t35, i64(32))))
-				_ = m._snprintf(v0+i32(660), i32(192), i32(33879), v4)
+				_ = m._snprintf(v0+i32(660), i32(192), i32(33917), v4)
 				mem = m.memory
 				goto l10
 			}
@@ -37641,11 +37641,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(73408)
+			v5 = i32(73446)
 			goto l9
 		}
 	l8:
-		v5 = i32(73123)
+		v5 = i32(73161)
 		t27 := int32(mem[uint64(uint32(v0))+16])
 		if t27 != 0 {
 			goto l9
@@ -37669,7 +37669,7 @@ l9:
 	store32(mem, uint64(uint32(v3))+8, uint32(v0+i32(660)))
 	store32(mem, uint64(uint32(v3))+4, uint32(v5))
 	store32(mem, uint32(v3), uint32(v4+i32(1)))
-	m._rlk_trace(v10, i32(34384), v3)
+	m._rlk_trace(v10, i32(34422), v3)
 	mem = m.memory
 	{
 		t32 := int32(mem[uint64(uint32(v1))+14])
@@ -38148,7 +38148,7 @@ func (m *Module) _rlk_node_lost(v0, v1 int32) {
 	v5 = t6
 	store32(mem, uint64(uint32(v2))+4, uint32(v1+i32(4)))
 	store32(mem, uint32(v2), uint32(v5+i32(1)))
-	m._rlk_trace(v3, i32(35121), v2)
+	m._rlk_trace(v3, i32(35159), v2)
 	mem = m.memory
 	v6 = i32(0)
 	{
@@ -38280,7 +38280,7 @@ l0:
 			v5 = t28
 			t29 := int32(load32(mem, uint32(v5)))
 			t30 := int32(load32(mem, uint64(uint32(t29))+4))
-			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(75544))
+			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(75576))
 			mem = m.memory
 			t31 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t31)*i32(24)
@@ -38423,7 +38423,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(75544))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(75576))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -38677,7 +38677,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t29
 					t30 := int32(load32(mem, uint32(v5)))
 					t31 := int32(load32(mem, uint64(uint32(t30))+4))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(75800))
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(75832))
 					mem = m.memory
 					t32 := int32(mem[uint64(uint32(v3))+22])
 					v12 = v3 + (i32(0)-t32)*i32(24)
@@ -38731,7 +38731,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v14 = t45
 					store32(mem, uint64(uint32(v2))+4, uint32(v12))
 					store32(mem, uint32(v2), uint32(v14+i32(1)))
-					m._rlk_trace(v5, i32(31741), v2)
+					m._rlk_trace(v5, i32(31779), v2)
 					mem = m.memory
 					t46 := int32(load32(mem, uint32(v0)))
 					v5 = t46
@@ -38751,7 +38751,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t51
 				t52 := int32(load32(mem, uint32(v5)))
 				t53 := int32(load32(mem, uint64(uint32(t52))+4))
-				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(75800))
+				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(75832))
 				mem = m.memory
 			}
 		l8:
@@ -38779,7 +38779,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(75600)
+			v2 = i32(75632)
 			t2 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t2) <= uint64(v1) {
 				goto l0
@@ -39558,21 +39558,21 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	t2 := int32(load32(mem, uint64(uint32(v0))+4))
 	v5 = t2
 	t4 := v3
-	p3 := i32(27704)
+	p3 := i32(27742)
 	if v2 != 0 {
 		p3 = v2
 	}
 	store32(mem, uint64(uint32(t4))+20, uint32(p3))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5+i32(1)))
-	m._rlk_trace(v4, i32(35001), v3+i32(16))
+	m._rlk_trace(v4, i32(35039), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(73408)
+	p5 := i32(73446)
 	if v2 != 0 {
 		p5 = v2
 	}
 	store32(mem, uint32(t6), uint32(p5))
-	_ = m._snprintf(v0+i32(1048), i32(192), i32(35408), v3)
+	_ = m._snprintf(v0+i32(1048), i32(192), i32(35446), v3)
 	mem = m.memory
 	t9 := v0
 	p8 := i32(0)
@@ -40258,7 +40258,7 @@ func (m *Module) _rlk_node_queue_rejoin(v0, v1 int32) {
 				goto l0
 			}
 			t12 := int32(load32(mem, uint64(uint32(v1))+216))
-			m._rlk_trace(t12, i32(41787), i32(0))
+			m._rlk_trace(t12, i32(41825), i32(0))
 			mem = m.memory
 			v8 = i32(8)
 			goto l1
@@ -41187,7 +41187,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 				store64(mem, uint64(uint32(t16))+216, uint64(p17))
 				t18 := int64(load64(mem, uint64(uint32(v4))+44))
 				store64(mem, uint32(v5), uint64(i64_rotl(t18, i64(32))))
-				_ = m._snprintf(v7+i32(1048), i32(192), i32(33879), v5)
+				_ = m._snprintf(v7+i32(1048), i32(192), i32(33917), v5)
 				mem = m.memory
 				m._rlk_votes_note_failure(v1, v2, i32(6), v3)
 				mem = m.memory
@@ -41199,7 +41199,7 @@ func (m *Module) _rlk_node_queue_heard(v0, v1, v2, v3, v4 int32) {
 					goto l6
 				}
 				t22 := int32(load32(mem, uint64(uint32(v1))+216))
-				m._rlk_trace(t22, i32(41787), i32(0))
+				m._rlk_trace(t22, i32(41825), i32(0))
 				mem = m.memory
 				v8 = i64(8)
 				goto l6
@@ -42797,7 +42797,7 @@ func (m *Module) _rlk_overlap_bars(v0, v1 int32) int32 {
 		}
 		store32(mem, uint32(v1), uint32(i32(35)))
 		store32(mem, uint32(v2), uint32(v6))
-		_ = m._snprintf(v1+i32(4), i32(192), i32(27976), v2)
+		_ = m._snprintf(v1+i32(4), i32(192), i32(28014), v2)
 		v8 = i32(1)
 	}
 l18:
@@ -46220,7 +46220,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(75856))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(75888))))
 										v18 = t40
 									}
 								l13:
@@ -46230,7 +46230,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(75856))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(75888))))
 										v17 = t42
 									}
 								l14:
@@ -47175,7 +47175,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(75856))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(75888))))
 					v7 = t62
 				}
 			l23:
@@ -47185,7 +47185,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(75856))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(75888))))
 					v5 = t64
 				}
 			l24:
@@ -48344,7 +48344,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						mem = m.memory
 						store32(mem, uint64(uint32(v3))+4, uint32(t39))
 						store32(mem, uint32(v3), uint32(v10))
-						m._rlk_trace(v9, i32(34981), v3)
+						m._rlk_trace(v9, i32(35019), v3)
 						mem = m.memory
 						t40 := int32(load32(mem, uint64(uint32(v1))+216))
 						v9 = t40
@@ -48656,7 +48656,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 						t103 := m._redlock_strerror(v2)
 						mem = m.memory
 						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v5, i32(35209), v3+i32(16))
+						m._rlk_trace(v5, i32(35247), v3+i32(16))
 						mem = m.memory
 						{
 							t104 := int32(mem[uint64(uint32(v1))+228])
@@ -48769,7 +48769,7 @@ func (m *Module) _carry_out(v0, v1, v2 int32) {
 							m._rlk_timer_stop(t131+i32(96), v1+i32(40))
 							mem = m.memory
 							t132 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_trace(t132, i32(28712), i32(0))
+							m._rlk_trace(t132, i32(28750), i32(0))
 							mem = m.memory
 							t133 := int32(load32(mem, uint64(uint32(v1))+224))
 							store32(mem, uint64(uint32(v2))+224, uint32(t133))
@@ -49738,12 +49738,12 @@ func (m *Module) _lose_lease(v0, v1 int32) {
 	t8 := int32(load32(mem, uint64(uint32(v0))+216))
 	v3 = t8
 	t10 := v2
-	p9 := i32(27578)
+	p9 := i32(27616)
 	if v1 == i32(-8) {
-		p9 = i32(29410)
+		p9 = i32(29448)
 	}
 	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(34992), v2)
+	m._rlk_trace(v3, i32(35030), v2)
 	mem = m.memory
 	{
 		{
@@ -50675,7 +50675,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(75872)))
+	store32(mem, uint32(v0), uint32(i32(75904)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(66)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -51061,7 +51061,7 @@ func (m *Module) fn510(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(75880), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(75912), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -51527,7 +51527,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t69 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t69+i32(1)))
-			m._rlk_trace(v9, i32(50379), v4)
+			m._rlk_trace(v9, i32(50376), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1528)), uint64(v3))
 			t70 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -51972,7 +51972,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 														if v14 != i32(14) {
 															goto l4
 														}
-														t18 := m._memcmp(v8+i32(160), i32(48935), i32(14))
+														t18 := m._memcmp(v8+i32(160), i32(48973), i32(14))
 														mem = m.memory
 														if t18 == 0 {
 															goto l3
@@ -53077,7 +53077,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if t29 != i32(14) {
 				goto l5
 			}
-			t30 := m._memcmp(v4+i32(160), i32(48935), i32(14))
+			t30 := m._memcmp(v4+i32(160), i32(48973), i32(14))
 			mem = m.memory
 			if t30 == 0 {
 				return
@@ -53902,7 +53902,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		}
 		t1 := int32(load32(mem, uint64(uint32(v0))+1648))
 		t2 := int64(load64(mem, uint32(t1+i32(1568))))
-		p3 := i32(75952)
+		p3 := i32(75984)
 		if uint64(t2) > uint64(v3) {
 			p3 = v2
 		}
@@ -54347,13 +54347,13 @@ l2:
 l1:
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+24, uint32(i32(1936487540)))
-	t2 := int32(mem[uint32(v2+i32(27262))])
+	t2 := int32(mem[uint32(v2+i32(27300))])
 	mem[uint64(uint32(v0))+28] = byte(t2)
-	t3 := int32(mem[uint32(v3&i32(15)+i32(27262))])
+	t3 := int32(mem[uint32(v3&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+31] = byte(t3)
-	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27262))])
+	t4 := int32(mem[uint32(int32(uint32(v3)>>4)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+30] = byte(t4)
-	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27262))])
+	t5 := int32(mem[uint32(int32(uint32(v3)>>8)&i32(15)+i32(27300))])
 	mem[uint64(uint32(v0))+29] = byte(t5)
 }
 func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
@@ -54370,39 +54370,39 @@ func (m *Module) _rlk_told_ttl_read(v0, v1 int32) int32 {
 			goto l0
 		}
 		t1 := int32(int8(mem[uint64(uint32(v0))+28]))
-		t2 := m._memchr(i32(27262), t1, i32(16))
+		t2 := m._memchr(i32(27300), t1, i32(16))
 		mem = m.memory
 		v1 = t2
 		if v1 == 0 {
 			goto l0
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+29]))
-		t4 := m._memchr(i32(27262), t3, i32(16))
+		t4 := m._memchr(i32(27300), t3, i32(16))
 		mem = m.memory
 		v3 = t4
 		if v3 == 0 {
 			goto l0
 		}
 		t5 := int32(int8(mem[uint64(uint32(v0))+30]))
-		t6 := m._memchr(i32(27262), t5, i32(16))
+		t6 := m._memchr(i32(27300), t5, i32(16))
 		mem = m.memory
 		v4 = t6
 		if v4 == 0 {
 			goto l0
 		}
 		t7 := int32(int8(mem[uint64(uint32(v0))+31]))
-		t8 := m._memchr(i32(27262), t7, i32(16))
+		t8 := m._memchr(i32(27300), t7, i32(16))
 		v0 = t8
 		if v0 == 0 {
 			goto l0
 		}
-		v5 = int64(uint32((v4-i32(27262))<<4 | (v3-i32(27262))<<8 | (v0 - i32(27262))))
-		v0 = v1 - i32(27262)
+		v5 = int64(uint32((v4-i32(27300))<<4 | (v3-i32(27300))<<8 | (v0 - i32(27300))))
+		v0 = v1 - i32(27300)
 		if v0 == 0 {
 			goto l1
 		}
 		v2 = v0 & i32(7)
-		if uint32(v1+(i32(27262)^i32(-1))) < uint32(i32(7)) {
+		if uint32(v1+(i32(27300)^i32(-1))) < uint32(i32(7)) {
 			goto l2
 		}
 		v1 = v0 & i32(-8)
@@ -54536,7 +54536,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(62616), i32(41530), i32(50), i32(39933))
+			m.___assert_fail(i32(62654), i32(41568), i32(50), i32(39971))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -58289,7 +58289,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(49587), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(49625), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -58305,7 +58305,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(49887), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(49884), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -58320,13 +58320,13 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(54537)
+			p7 := i32(54534)
 			if v0 != 0 {
-				p7 = i32(57346)
+				p7 = i32(0xdfff)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
-			t10 := m._rlk_error(t9, i32(-1), i32(35408), v5+i32(16))
+			t10 := m._rlk_error(t9, i32(-1), i32(35446), v5+i32(16))
 			mem = m.memory
 			v4 = t10
 			goto l0
@@ -58492,10 +58492,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(0x11bbb), i32(50186), i32(95), i32(46202))
+	m.___assert_fail(i32(72673), i32(50183), i32(95), i32(46240))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(72782), i32(50186), i32(94), i32(46202))
+	m.___assert_fail(i32(72820), i32(50183), i32(94), i32(46240))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -59571,12 +59571,12 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					v7 = i32(1)
 					goto l3
 				}
-				v6 = i32(39157)
+				v6 = i32(39195)
 				t1 := int32(mem[uint64(uint32(v4))+25])
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(46348)
+				v6 = i32(46386)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -59594,7 +59594,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(54548)
+				v6 = i32(54545)
 				goto l1
 			}
 		l4:
@@ -59650,7 +59650,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(46549)
+					v6 = i32(46587)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -59718,10 +59718,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 						goto l13
 					}
 					v14 = v4 + i32(56)
-					v12 = i32(33595)
+					v12 = i32(33633)
 					goto l14
 				l13:
-					v12 = i32(40011)
+					v12 = i32(40049)
 					t26 := int32(load32(mem, uint64(uint32(v4))+28))
 					if t26 != 0 {
 						goto l12
@@ -59729,7 +59729,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(48943)
+						p28 = i32(48981)
 					}
 					v12 = p28
 				}
@@ -59771,7 +59771,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				l17:
 					store32(mem, uint64(uint32(v5))+68, uint32(v13))
 					store32(mem, uint64(uint32(v5))+64, uint32(i32(65536)))
-					t32 := m._rlk_error(v10, i32(-1), i32(27279), v5+i32(64))
+					t32 := m._rlk_error(v10, i32(-1), i32(27317), v5+i32(64))
 					mem = m.memory
 					v6 = t32
 					goto l19
@@ -59791,7 +59791,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(45938), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(45976), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -59815,7 +59815,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t38 := int32(load32(mem, uint32(v14)))
 					v6 = t38
 					store32(mem, uint64(uint32(v5))+48, uint32(i32(2)))
-					t39 := m._rlk_error(v6, i32(-1), i32(31904), v5+i32(48))
+					t39 := m._rlk_error(v6, i32(-1), i32(31942), v5+i32(48))
 					mem = m.memory
 					v6 = t39
 					goto l22
@@ -60149,10 +60149,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(46391)
+									v14 = i32(46429)
 									t104 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t104 + v6
-									t105 := m._memcmp(v12+i32(-6), i32(46391), i32(6))
+									t105 := m._memcmp(v12+i32(-6), i32(46429), i32(6))
 									mem = m.memory
 									if t105 == 0 {
 										goto l50
@@ -60168,10 +60168,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 											if t107 != i64(8318822943511900730) {
 												goto l49
 											}
-											v14 = i32(31416)
+											v14 = i32(31454)
 											goto l50
 										}
-										v14 = i32(39790)
+										v14 = i32(39828)
 										goto l50
 									}
 								}
@@ -60185,7 +60185,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							}
 						l50:
 							store32(mem, uint64(uint32(v5))+16, uint32(v14))
-							t109 := m._rlk_error(v15, i32(-1), i32(39054), v5+i32(16))
+							t109 := m._rlk_error(v15, i32(-1), i32(39092), v5+i32(16))
 							mem = m.memory
 							v6 = t109
 							if v6 != 0 {
@@ -60279,7 +60279,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t132))
 			t133 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t133))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(76008))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(76040))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -60289,7 +60289,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 		t134 := int32(load32(mem, uint64(uint32(v4))+56))
 		v11 = t134
 		store32(mem, uint32(v5), uint32(v6))
-		t135 := m._rlk_error(v11, i32(-1), i32(35408), v5)
+		t135 := m._rlk_error(v11, i32(-1), i32(35446), v5)
 		v6 = t135
 	}
 l23:
@@ -61312,7 +61312,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(76036))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(76068))))
 			v2 = t17
 			goto l8
 		}
@@ -61470,7 +61470,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+56))
-				t8 := m._rlk_error(t7, i32(-1), i32(48140), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(48178), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -61484,7 +61484,7 @@ l1:
 				v3 = t9
 				store32(mem, uint64(uint32(v5))+20, uint32(v7))
 				store32(mem, uint64(uint32(v5))+16, uint32(i32(65533)))
-				t10 := m._rlk_error(v3, i32(-1), i32(27279), v5+i32(16))
+				t10 := m._rlk_error(v3, i32(-1), i32(27317), v5+i32(16))
 				mem = m.memory
 				v6 = t10
 				goto l4
@@ -61499,7 +61499,7 @@ l1:
 			v6 = t12
 			store32(mem, uint64(uint32(v5))+36, uint32(v3))
 			store32(mem, uint64(uint32(v5))+32, uint32(i32(64)))
-			t13 := m._rlk_error(v6, i32(-1), i32(27412), v5+i32(32))
+			t13 := m._rlk_error(v6, i32(-1), i32(27450), v5+i32(32))
 			mem = m.memory
 			v6 = t13
 		}
@@ -61557,7 +61557,7 @@ l1:
 		store32(mem, uint64(uint32(t26))+236, uint32(p25))
 		t27 := int32(load32(mem, uint64(uint32(v3))+36))
 		store32(mem, uint32(v5), uint32(t27))
-		t28 := m._snprintf(v2+v7, i32(4), i32(27408), v5)
+		t28 := m._snprintf(v2+v7, i32(4), i32(27446), v5)
 		mem = m.memory
 		v1 = t28
 		store32(mem, uint64(uint32(v3))+228, uint32(v3+i32(24)))
@@ -61602,7 +61602,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(76016), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(76048), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(328)))
 		v6 = i32(0)
@@ -61924,7 +61924,7 @@ func (m *Module) _create_slot(v0, v1, v2 int32) int32 {
 		store32(mem, uint32(v3), uint32(v1))
 		t5 := v0
 		v1 = v4 + v0 + i32(681)
-		t6 := m._snprintf(t5+v1, i32(4), i32(27408), v3)
+		t6 := m._snprintf(t5+v1, i32(4), i32(27446), v3)
 		mem = m.memory
 		v6 = t6
 		store32(mem, uint64(uint32(v4))+212, uint32(v5))
@@ -62242,7 +62242,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 			mem = m.memory
 			v3 = t4
 			store32(mem, uint64(uint32(v1))+16, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), v3, i32(26988), v1+i32(16))
+			m._rlk_node_error_set(v0+i32(9068), v3, i32(27026), v1+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(9064))] = byte(i32(1))
 			m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -62265,11 +62265,11 @@ func (m *Module) _rlk_admit(v0 int32) {
 		t10 := int64(load32(mem, uint32(v2+i32(12))))
 		t11 := int64(uint64(t10*v4+i64(999)) / uint64(i64(1000)))
 		store64(mem, uint32(t9), uint64(v4*i64(1000)+t11+i64(2000)))
-		_ = m._snprintf(v1+i32(64), i32(24), i32(27368), v1)
+		_ = m._snprintf(v1+i32(64), i32(24), i32(27406), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(79136)))+288))
+		t13 := int32(load32(mem, uint64(uint32(i32(79184)))+288))
 		m._rlk_restart_guard_run_script(v0, i32(102), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -62340,7 +62340,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(79136)))+288))
+		t12 := int32(load32(mem, uint64(uint32(i32(79184)))+288))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -62377,7 +62377,7 @@ func (m *Module) _decide(v0 int32) {
 				store64(mem, uint64(uint32(v1))+16, uint64(i64(172800000000)))
 				store64(mem, uint64(uint32(v1))+56, uint64(i64(0)))
 				store64(mem, uint64(uint32(v1))+48, uint64(i64(0)))
-				_ = m._snprintf(v1+i32(48), i32(24), i32(27368), v1+i32(16))
+				_ = m._snprintf(v1+i32(48), i32(24), i32(27406), v1+i32(16))
 				mem = m.memory
 				t21 := int64(load32(mem, uint64(uint32(v6))+8))
 				t22 := v1
@@ -62385,7 +62385,7 @@ func (m *Module) _decide(v0 int32) {
 				t23 := int64(load32(mem, uint32(v6+i32(12))))
 				t24 := int64(uint64(t23*v10+i64(999)) / uint64(i64(1000)))
 				store64(mem, uint32(t22), uint64(v10*i64(1000)+t24+i64(2000)))
-				_ = m._snprintf(v1+i32(80), i32(24), i32(27368), v1)
+				_ = m._snprintf(v1+i32(80), i32(24), i32(27406), v1)
 				mem = m.memory
 				store32(mem, uint64(uint32(v1))+44, uint32(v1+i32(48)))
 				store32(mem, uint64(uint32(v1))+40, uint32(v1+i32(80)))
@@ -62397,7 +62397,7 @@ func (m *Module) _decide(v0 int32) {
 			t26 := int32(load32(mem, uint64(uint32(v5))+4))
 			t27 := int32(load32(mem, uint64(uint32(t26))+4))
 			store32(mem, uint64(uint32(v1))+32, uint32(t27+i32(1)))
-			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(26816), v1+i32(32))
+			m._rlk_node_error_set(v7+i32(9068), i32(1), i32(26854), v1+i32(32))
 			mem = m.memory
 			m._rlk_restart_guard_finish(v7, i64(0), i64(0))
 			mem = m.memory
@@ -62431,7 +62431,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(29581))
+				m._refused(v0, v1, i32(29619))
 				mem = m.memory
 				goto l0
 			case 0:
@@ -62448,12 +62448,12 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l4
 					}
 					t7 := int32(load32(mem, uint64(uint32(v4))+28))
-					t8 := m._strcmp(t7, i32(27258))
+					t8 := m._strcmp(t7, i32(27296))
 					mem = m.memory
 					if t8 != 0 {
 						goto l4
 					}
-					m._look(v0, i32(62635))
+					m._look(v0, i32(62673))
 					mem = m.memory
 					goto l0
 				}
@@ -62467,19 +62467,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(48693))
+					t13 := m._strcmp(t12, i32(48731))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(48599)
+					p15 := i32(48637)
 					if t14 != 0 {
-						p15 = i32(37840)
+						p15 = i32(37878)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(48865), v3)
+					m._rlk_node_error_set(v0+i32(9068), i32(1), i32(48903), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9064))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -62498,7 +62498,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					goto l2
 				}
 				t21 := int32(load32(mem, uint64(uint32(v4))+28))
-				t22 := m._strcmp(t21, i32(32228))
+				t22 := m._strcmp(t21, i32(32266))
 				mem = m.memory
 				if t22 != 0 {
 					goto l2
@@ -62552,7 +62552,7 @@ func (m *Module) _refused(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+4, uint32(i32(128)))
 		store32(mem, uint32(v3), uint32(v2))
 		store32(mem, uint64(uint32(v3))+8, uint32(v3+i32(152)|i32(4)))
-		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(33854), v3)
+		m._rlk_node_error_set(v0+i32(9068), i32(25), i32(33892), v3)
 		mem = m.memory
 		goto l1
 	}
@@ -62601,9 +62601,9 @@ func (m *Module) _look(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(62635)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(54582)))
-	t9 := int32(load32(mem, uint64(uint32(i32(79136)))+304))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(62673)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(54579)))
+	t9 := int32(load32(mem, uint64(uint32(i32(79184)))+304))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -62659,7 +62659,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			default:
 				goto l2
 			case 4:
-				m._refused(v0, v1, i32(29718))
+				m._refused(v0, v1, i32(29756))
 				mem = m.memory
 				return
 			case 0:
@@ -62679,7 +62679,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(54582))
+		m._rlk_link_unexpected(v0, i32(54579))
 		mem = m.memory
 		return
 	l4:
@@ -62701,7 +62701,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(62635))
+			t9 := m._strcmp(v1, i32(62673))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -62726,7 +62726,7 @@ func (m *Module) _found_lock(v0, v1 int32) {
 	m._rlk_server_text(v0, v2+i32(16), i32(64), t1, t2)
 	mem = m.memory
 	store32(mem, uint32(v2), uint32(v2+i32(16)))
-	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(26919), v2)
+	m._rlk_node_error_set(v0+i32(9068), i32(1), i32(26957), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9064))] = byte(i32(1))
 	m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -62829,7 +62829,7 @@ l0:
 							v4 = t21
 							store32(mem, uint64(uint32(v1))+36, uint32(v2))
 							store32(mem, uint64(uint32(v1))+32, uint32(v4+i32(1)))
-							m._rlk_trace(v3, i32(30714), v1+i32(32))
+							m._rlk_trace(v3, i32(30752), v1+i32(32))
 							mem = m.memory
 							mem[uint64(uint32(v0))+7965] = byte(i32(1))
 							store32(mem, uint64(uint32(v0))+8996, uint32(i32(0)))
@@ -62838,7 +62838,7 @@ l0:
 					l9:
 						store32(mem, uint64(uint32(v0))+8996, uint32(v4))
 						store32(mem, uint64(uint32(v1))+16, uint32(v2))
-						m._rlk_node_error_set(v3, i32(7), i32(35139), v1+i32(16))
+						m._rlk_node_error_set(v3, i32(7), i32(35177), v1+i32(16))
 						mem = m.memory
 						t22 := int32(load32(mem, uint64(uint32(v0))+10912))
 						m._rlk_link_fail(v0, t22, v0+i32(10916))
@@ -62896,7 +62896,7 @@ l0:
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(7966), i32(64), i32(33879), v1)
+		_ = m._snprintf(v0+i32(7966), i32(64), i32(33917), v1)
 	}
 l3:
 	m._connect_to_next(v0)
@@ -62927,7 +62927,7 @@ func (m *Module) _use_found(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+32, uint32(v1+i32(1028)))
-	_ = m._snprintf(v2+i32(48), i32(128), i32(35408), v2+i32(32))
+	_ = m._snprintf(v2+i32(48), i32(128), i32(35446), v2+i32(32))
 	mem = m.memory
 	m._rlk_link_forget_lookup(v0)
 	mem = m.memory
@@ -62954,7 +62954,7 @@ l1:
 			t11 := int32(load32(mem, uint64(uint32(v3))+4))
 			store32(mem, uint64(uint32(v2))+16, uint32(t11+i32(1)))
 			store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(48)))
-			m._rlk_trace(v1, i32(30714), v2+i32(16))
+			m._rlk_trace(v1, i32(30752), v2+i32(16))
 			mem = m.memory
 			mem[uint32(v0+i32(7965))] = byte(i32(1))
 			store32(mem, uint32(v0+i32(8996)), uint32(i32(0)))
@@ -62963,7 +62963,7 @@ l1:
 	l3:
 		store32(mem, uint32(v0+i32(8996)), uint32(v1))
 		store32(mem, uint32(v2), uint32(v2+i32(48)))
-		m._rlk_node_error_set(v0+i32(10912), i32(7), i32(35139), v2)
+		m._rlk_node_error_set(v0+i32(10912), i32(7), i32(35177), v2)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+10912))
 		m._rlk_link_fail(v0, t12, v0+i32(10916))
@@ -63021,7 +63021,7 @@ l0:
 	store64(mem, uint32(v1), uint64(t11))
 	{
 		{
-			t12 := m._rlk_dial(v1, i32(76048), v0+i32(7216), v0+i32(10912))
+			t12 := m._rlk_dial(v1, i32(76080), v0+i32(7216), v0+i32(10912))
 			mem = m.memory
 			v2 = t12
 			if v2 != 0 {
@@ -63338,9 +63338,9 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					v0 = t7
 					t8 := int32(load32(mem, uint64(uint32(v4))+4))
 					v4 = t8
-					store32(mem, uint64(uint32(v2))+20, uint32(i32(29539)))
+					store32(mem, uint64(uint32(v2))+20, uint32(i32(29577)))
 					store32(mem, uint64(uint32(v2))+16, uint32(v4+i32(1)))
-					m._rlk_trace(v0, i32(30714), v2+i32(16))
+					m._rlk_trace(v0, i32(30752), v2+i32(16))
 					mem = m.memory
 					mem[uint32(v3+i32(7965))] = byte(i32(1))
 					store32(mem, uint32(v3+i32(8996)), uint32(i32(0)))
@@ -63350,8 +63350,8 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 				}
 			l2:
 				store32(mem, uint32(v3+i32(8996)), uint32(v0))
-				store32(mem, uint32(v2), uint32(i32(29539)))
-				m._rlk_node_error_set(v3+i32(10912), i32(7), i32(35139), v2)
+				store32(mem, uint32(v2), uint32(i32(29577)))
+				m._rlk_node_error_set(v3+i32(10912), i32(7), i32(35177), v2)
 				mem = m.memory
 				t9 := int32(load32(mem, uint64(uint32(v3))+10912))
 				m._rlk_link_fail(v3, t9, v3+i32(10916))
@@ -63369,7 +63369,7 @@ func (m *Module) _on_patience(v0 int32, v1 int64) {
 					if t10 == 0 {
 						goto l4
 					}
-					m._rlk_node_error_set(v3+i32(10912), i32(1), i32(42688), i32(0))
+					m._rlk_node_error_set(v3+i32(10912), i32(1), i32(42726), i32(0))
 					mem = m.memory
 					goto l5
 				}
@@ -63429,7 +63429,7 @@ l3:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(76060))
+	m._rlk_link_lost(v0, i32(76092))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -63537,7 +63537,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -63548,14 +63548,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
 				goto l2
 			}
 		l1:
-			v4 = i32(39633)
+			v4 = i32(39671)
 			t7 := int32(load32(mem, uint64(uint32(v2))+24))
 			if t7&i32(57344) == i32(0x8000) {
 				goto l4
@@ -63592,14 +63592,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(76256)
+			v4 = i32(76288)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -63611,15 +63611,15 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			if v6 != 0 {
 				goto l10
 			}
-			v4 = i32(27499)
+			v4 = i32(27537)
 			goto l9
 		l10:
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(73408)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(73446)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(73408)))
+			store32(mem, uint32(v0), uint32(i32(73446)))
 		l16:
 			v7 = i32(0)
 			{
@@ -63665,7 +63665,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(46817)
+					v4 = i32(46855)
 					goto l9
 				}
 			l15:
@@ -63686,7 +63686,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t25 != 0 {
 					goto l17
 				}
-				v4 = i32(17149)
+				v4 = i32(17187)
 				goto l9
 			}
 		l17:
@@ -63700,7 +63700,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(76256)
+				p29 = i32(76288)
 			}
 			v4 = p29
 		}
@@ -63787,7 +63787,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(73408)
+		p1 := i32(73446)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -63960,8 +63960,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(73408)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(73408)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(73446)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(73446)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -63969,17 +63969,17 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 			if t3 == 0 {
 				goto l0
 			}
-			t4 := int32(load16(mem, uint64(uint32(i32(0)))+43155))
+			t4 := int32(load16(mem, uint64(uint32(i32(0)))+43193))
 			store16(mem, uint32(v7+i32(40)), uint16(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43147))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+43185))
 			store64(mem, uint32(v7+i32(32)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43139))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+43177))
 			store64(mem, uint32(v7+i32(24)), uint64(t6))
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+43131))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+43169))
 			store64(mem, uint32(v7+i32(16)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+43123))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+43161))
 			store64(mem, uint32(v7+i32(8)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+43115))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+43153))
 			store64(mem, uint32(v7), uint64(t9))
 			t10 := int32(load32(mem, uint64(uint32(v1))+8))
 			t11 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -63993,11 +63993,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+73086])
+		t14 := int32(mem[uint64(uint32(i32(0)))+73124])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+73078))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+73116))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+73070))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+73108))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -64043,7 +64043,7 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	l3:
 		store32(mem, uint64(uint32(v5))+4, uint32(v1))
 		store32(mem, uint32(v5), uint32(v3))
-		_ = m._snprintf(v5+i32(16), i32(512), i32(35114), v5)
+		_ = m._snprintf(v5+i32(16), i32(512), i32(35152), v5)
 		mem = m.memory
 		t25 := int32(load32(mem, uint64(uint32(v0))+20))
 		v1 = t25
@@ -64145,7 +64145,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(46894)
+						v7 = i32(46932)
 						if v4 == 0 {
 							goto l2
 						}
@@ -64183,7 +64183,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(44990)
+					v7 = i32(45028)
 					if v4 == 0 {
 						goto l2
 					}
@@ -64209,7 +64209,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 		store32(mem, uint32(v2), uint32(v7))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(8)|i32(4)))
 		t12 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t12, i32(35167), v2)
+		m._rlk_node_error_set(v1, t12, i32(35205), v2)
 	}
 l4:
 	m.___stack_pointer = v2 + i32(208)
@@ -64285,7 +64285,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(55011))
+			t4 := m._rlk_wire_is_error(v1, i32(55008))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -64318,7 +64318,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(54599))
+				t7 := m._strcmp(t6, i32(54596))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -64326,7 +64326,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -64383,14 +64383,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -64431,7 +64431,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -64460,7 +64460,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -64536,7 +64536,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -64545,7 +64545,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -64559,7 +64559,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(76336) {
+		if t46 != i32(76368) {
 			p47 = 1
 		}
 		v1 = p47
@@ -64600,7 +64600,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -64653,7 +64653,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -64669,19 +64669,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(58651))
+			t15 := m._is_text(v4, i32(58689))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(76400)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -64698,7 +64698,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -64894,7 +64894,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -64932,7 +64932,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(54599))
+							t19 := m._strcmp(t18, i32(54596))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -64948,7 +64948,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(76336)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(76368)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -64976,7 +64976,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(72192))
+			t5 := m._rlk_reply_denies(t4, i32(72230))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -65018,7 +65018,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t5 := v0
 	t6 := v1
 	v3 = t4
-	p7 := i32(73408)
+	p7 := i32(73446)
 	if v3 != 0 {
 		p7 = t6 + v3<<6 + i32(7902)
 	}
@@ -65072,7 +65072,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	v8 = t3
 	_rlk_socket_prepare()
 	mem = m.memory
-	store32(mem, uint32(v5+i32(88952)), uint32(i32(0)))
+	store32(mem, uint32(v5+i32(89000)), uint32(i32(0)))
 	{
 		{
 			t4 := int32(load32(mem, uint32(v8)))
@@ -65090,7 +65090,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 		v5 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 	v7 = t7
 	v6 = i32(0)
 	memory_zero(mem, uint32(v2), uint32(i32(224)))
@@ -65112,7 +65112,7 @@ l1:
 			goto l5
 		}
 		v6 = i32(0)
-		m._rlk_node_error_set(v3, i32(1), i32(17224), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(17262), i32(0))
 		mem = m.memory
 		goto l4
 	l5:
@@ -65140,7 +65140,7 @@ l1:
 			}
 		l8:
 			store32(mem, uint32(v4), uint32(v8))
-			m._rlk_node_error_set(v3, v0, i32(35408), v4)
+			m._rlk_node_error_set(v3, v0, i32(35446), v4)
 			mem = m.memory
 			goto l3
 		}
@@ -65166,7 +65166,7 @@ l1:
 			goto l4
 		}
 	l9:
-		m._rlk_node_error_set(v3, i32(1), i32(17224), i32(0))
+		m._rlk_node_error_set(v3, i32(1), i32(17262), i32(0))
 	}
 l3:
 	m._redisAsyncFree(v5)
@@ -65185,7 +65185,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+			t1 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 			v0 = t1
 			t2 := _rlk_errno_code(v0)
 			mem = m.memory
@@ -65206,7 +65206,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l2:
 			store32(mem, uint64(uint32(v5))+16, uint32(v1))
-			m._rlk_node_error_set(v4, v2, i32(35408), v5+i32(16))
+			m._rlk_node_error_set(v4, v2, i32(35446), v5+i32(16))
 			mem = m.memory
 			goto l3
 		}
@@ -65231,14 +65231,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v8), uint32(t9+i32(1)))
 				t10 := int32(load32(mem, uint64(uint32(v6))+40))
-				m._rlk_trace(t10, i32(49337), i32(0))
+				m._rlk_trace(t10, i32(49375), i32(0))
 				mem = m.memory
 				goto l7
 			case 1:
 				t11 := int32(load32(mem, uint64(uint32(v6))+40))
 				v8 = t11
 				store32(mem, uint32(v5), uint32(v5+i32(32)))
-				m._rlk_trace(v8, i32(48637), v5)
+				m._rlk_trace(v8, i32(48675), v5)
 				mem = m.memory
 				m._rlk_warn_of_tls_files(v6, v5+i32(32))
 				mem = m.memory
@@ -65262,8 +65262,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(58563)))
-	store32(mem, uint32(v2), uint32(i32(53100)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(58601)))
+	store32(mem, uint32(v2), uint32(i32(53097)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -65271,12 +65271,12 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(54629)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(54626)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
 		t4 := int32(mem[uint32(v3)])
-		p5 := i32(28968)
+		p5 := i32(29006)
 		if t4 != 0 {
 			p5 = v3
 		}
@@ -65287,7 +65287,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(55026)))
+	store32(mem, uint32(v2), uint32(i32(55023)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -65298,7 +65298,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(54629)))
+			store32(mem, uint32(v1), uint32(i32(54626)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -65329,7 +65329,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(76432)
+		v0 = i32(76464)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -65384,8 +65384,8 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v8, v0+i32(24))
 			mem = m.memory
-			v1 = i32(73408)
-			v6 = i32(27704)
+			v1 = i32(73446)
+			v6 = i32(27742)
 			goto l1
 		}
 	l0:
@@ -65396,16 +65396,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_node_error_of_tls(v5+i32(24), v2+i32(20))
 			mem = m.memory
-			p7 := i32(52632)
+			p7 := i32(52629)
 			if v3 != 0 {
-				p7 = i32(27704)
+				p7 = i32(27742)
 			}
 			v6 = p7
-			v1 = i32(73408)
+			v1 = i32(73446)
 			goto l1
 		}
 	l2:
-		p8 := i32(48712)
+		p8 := i32(48750)
 		if v7 != 0 {
 			p8 = v8
 		}
@@ -65454,13 +65454,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 						if t16 == 0 {
 							goto l7
 						}
-						v1 = i32(26496)
+						v1 = i32(26534)
 						if v8&i32(255) == 0 {
 							goto l8
 						}
 					}
 				l7:
-					v1 = i32(17023)
+					v1 = i32(17061)
 					t17 := int32(mem[uint32(v2+i32(24))])
 					if t17 == 0 {
 						goto l9
@@ -65478,25 +65478,25 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			if t19 != 0 {
 				goto l4
 			}
-			v1 = i32(62689)
+			v1 = i32(62727)
 			if v8&i32(255) == 0 {
 				goto l8
 			}
 		}
 	l4:
-		v1 = i32(73408)
+		v1 = i32(73446)
 	l8:
 		if v6 != i32(4) {
 			goto l10
 		}
 		store32(mem, uint64(uint32(v5))+24, uint32(i32(10)))
-		v6 = i32(26361)
+		v6 = i32(26399)
 		goto l1
 	l10:
 		t20 := int32(mem[uint32(v2+i32(24))])
-		p21 := i32(27704)
+		p21 := i32(27742)
 		if t20 != 0 {
-			p21 = i32(52632)
+			p21 = i32(52629)
 		}
 		v6 = p21
 	}
@@ -65505,7 +65505,7 @@ l1:
 	store32(mem, uint64(uint32(v5))+8, uint32(v1))
 	store32(mem, uint64(uint32(v5))+4, uint32(v5+i32(24)|i32(4)))
 	t22 := int32(load32(mem, uint64(uint32(v5))+24))
-	m._rlk_node_error_set(v4, t22, i32(34400), v5)
+	m._rlk_node_error_set(v4, t22, i32(34438), v5)
 	m.___stack_pointer = v5 + i32(224)
 }
 func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
@@ -65517,11 +65517,11 @@ func (m *Module) _rlk_dial_silence(v0, v1, v2 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m._rlk_node_error_set(v2, i32(11), i32(28063), i32(0))
+		m._rlk_node_error_set(v2, i32(11), i32(28101), i32(0))
 		return
 	}
 l0:
-	m._rlk_node_error_set(v2, i32(9), i32(41675), i32(0))
+	m._rlk_node_error_set(v2, i32(9), i32(41713), i32(0))
 }
 func (m *Module) _rlk_wire_wipe(v0 int32) {
 	var v1, v2 int32
@@ -65587,7 +65587,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(76548))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(76580))))
 			return t2
 		}
 	l0:
@@ -65602,7 +65602,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(76568))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(76600))))
 			return t5
 		}
 	l2:
@@ -66124,7 +66124,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(52587)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(52584)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -66214,13 +66214,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t5))+108, uint32(p4))
 				t7 := v3
-				p6 := i32(54582)
+				p6 := i32(54579)
 				if v5 != 0 {
-					p6 = i32(57248)
+					p6 = i32(57245)
 				}
 				store32(mem, uint64(uint32(t7))+20, uint32(p6))
 				t8 := v3 + i32(112)
-				v6 = i32(79136) + v4<<4
+				v6 = i32(79184) + v4<<4
 				p9 := v6
 				if v5 != 0 {
 					p9 = v6 + i32(4)
@@ -66454,9 +66454,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					v2 = v3 + i32(8) + v2<<2
 					t53 := int32(load32(mem, uint32(v1)))
 					t55 := v2 + i32(12)
-					p54 := i32(62635)
+					p54 := i32(62673)
 					if t53 == i32(2) {
-						p54 = i32(60411)
+						p54 = i32(60449)
 					}
 					store32(mem, uint32(t55), uint32(p54))
 					store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -66483,25 +66483,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					t58 := int32(mem[uint64(uint32(v1))+57])
 					if t58 != i32(2) {
 						store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-						store32(mem, uint64(uint32(v3))+20, uint32(i32(54966)))
+						store32(mem, uint64(uint32(v3))+20, uint32(i32(54963)))
 						v2 = i32(4)
 						v6 = i32(0)
 						goto l24
 					}
-					store32(mem, uint32(v3+i32(24)), uint32(i32(51284)))
+					store32(mem, uint32(v3+i32(24)), uint32(i32(51281)))
 					store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-					store32(mem, uint32(v3+i32(28)), uint32(i32(55016)))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(40978)))
+					store32(mem, uint32(v3+i32(28)), uint32(i32(55013)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(41016)))
 					v2 = i32(6)
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(52543)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(52540)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 					v6 = i32(3)
 					goto l24
 				case 0:
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(53451)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(53448)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 					t59 := int32(load32(mem, uint64(uint32(v11))+64))
 					v2 = t59
@@ -66511,15 +66511,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 					store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 					t60 := int32(load32(mem, uint64(uint32(v1))+8))
 					store32(mem, uint32(v3+i32(28)), uint32(t60))
-					store32(mem, uint32(v3+i32(32)), uint32(i32(51006)))
-					store32(mem, uint32(v3+i32(36)), uint32(i32(51003)))
+					store32(mem, uint32(v3+i32(32)), uint32(i32(51003)))
+					store32(mem, uint32(v3+i32(36)), uint32(i32(51000)))
 					store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 					t61 := int32(load32(mem, uint64(uint32(v11))+64))
 					store32(mem, uint32(v3+i32(112)), uint32(t61))
 					store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 					t62 := int32(load32(mem, uint64(uint32(v1))+12))
 					store32(mem, uint32(v3+i32(116)), uint32(t62))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(52561)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(52558)))
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 					store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 					t63 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -66611,7 +66611,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 				goto l32
 			}
-			m.___assert_fail(i32(40939), i32(50220), i32(500), i32(46337))
+			m.___assert_fail(i32(40977), i32(50217), i32(500), i32(46375))
 			mem = m.memory
 			panic("unreachable")
 		l2:
@@ -66629,13 +66629,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				}
 				store32(mem, uint64(uint32(t195))+108, uint32(p194))
 				t197 := v3
-				p196 := i32(54582)
+				p196 := i32(54579)
 				if v5 != 0 {
-					p196 = i32(57248)
+					p196 = i32(57245)
 				}
 				store32(mem, uint64(uint32(t197))+20, uint32(p196))
 				t198 := v3 + i32(112)
-				v10 = i32(79136) + v4<<4
+				v10 = i32(79184) + v4<<4
 				p199 := v10
 				if v5 != 0 {
 					p199 = v10 + i32(4)
@@ -66647,7 +66647,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t198), uint32(t201))
 				store32(mem, uint32(v3+i32(24)), uint32(v10))
 				store32(mem, uint32(v3+i32(116)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(58563)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(58601)))
 				t202 := m._strlen(v6)
 				mem = m.memory
 				t203 := v3 + i32(120)
@@ -66655,7 +66655,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t203), uint32(v13))
 				store32(mem, uint32(v3+i32(32)), uint32(v6))
 				store32(mem, uint32(v3+i32(132)), uint32(i32(1)))
-				store32(mem, uint32(v3+i32(44)), uint32(i32(60411)))
+				store32(mem, uint32(v3+i32(44)), uint32(i32(60449)))
 				t204 := int32(load32(mem, uint64(uint32(v2))+20))
 				t205 := v3 + i32(136)
 				v2 = t204
@@ -66664,7 +66664,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(t205), uint32(t206))
 				store32(mem, uint32(v3+i32(48)), uint32(v2))
 				v2 = i32(13)
-				v10 = i32(40985)
+				v10 = i32(41023)
 				goto l75
 			}
 			store32(mem, uint64(uint32(v3))+12, uint32(i32(0)))
@@ -66676,13 +66676,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t78))+108, uint32(p77))
 			t80 := v3
-			p79 := i32(54582)
+			p79 := i32(54579)
 			if v5 != 0 {
-				p79 = i32(57248)
+				p79 = i32(57245)
 			}
 			store32(mem, uint64(uint32(t80))+20, uint32(p79))
 			t81 := v3 + i32(112)
-			v6 = i32(79136) + v4<<4
+			v6 = i32(79184) + v4<<4
 			p82 := v6
 			if v5 != 0 {
 				p82 = v6 + i32(4)
@@ -66693,7 +66693,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			store32(mem, uint32(t81), uint32(t84))
 			store32(mem, uint32(v3+i32(24)), uint32(v6))
-			v6 = i32(31416)
+			v6 = i32(31454)
 			{
 				t85 := int32(mem[uint64(uint32(v1))+54])
 				v16 = t85
@@ -66703,7 +66703,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				if uint32(v4) > uint32(i32(9)) {
 					goto l35
 				}
-				v6 = i32(44715)
+				v6 = i32(44753)
 				if i32_shl(i32(1), v4)&i32(832) != 0 {
 					goto l34
 				}
@@ -66711,7 +66711,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t86 := int64(load64(mem, uint64(uint32(v1))+24))
 				p87 := i32(0)
 				if t86 != i64(0) {
-					p87 = i32(46391)
+					p87 = i32(46429)
 				}
 				p88 := i32(0)
 				if v4 != 0 {
@@ -67144,13 +67144,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 									t169 := int32(load32(mem, uint32(v1)))
 									t170 := v11 + i32(12)
 									v10 = t169
-									p171 := i32(62635)
+									p171 := i32(62673)
 									if v10 == i32(3) {
-										p171 = i32(58563)
+										p171 = i32(58601)
 									}
 									p172 := p171
 									if v10 == i32(2) {
-										p172 = i32(60411)
+										p172 = i32(60449)
 									}
 									store32(mem, uint32(t170), uint32(p172))
 									store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -67185,9 +67185,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 							}
 							v2 = v3 + i32(8) + v14<<2
 							t157 := v2 + i32(12)
-							p156 := i32(62635)
+							p156 := i32(62673)
 							if v13 == i32(2) {
-								p156 = i32(60411)
+								p156 = i32(60449)
 							}
 							store32(mem, uint32(t157), uint32(p156))
 							store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -67327,19 +67327,19 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		v2 = t207
 		memory_zero(mem, uint32(v3+i32(8)|i32(4)), uint32(i32(400)))
 		store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-		store32(mem, uint64(uint32(v3))+20, uint32(i32(52561)))
+		store32(mem, uint64(uint32(v3))+20, uint32(i32(52558)))
 		t208 := m._strlen(v2)
 		mem = m.memory
 		store32(mem, uint32(v3+i32(112)), uint32(t208))
 		store32(mem, uint32(v3+i32(24)), uint32(v2))
-		store32(mem, uint32(v3+i32(28)), uint32(i32(40985)))
+		store32(mem, uint32(v3+i32(28)), uint32(i32(41023)))
 		store64(mem, uint32(v3+i32(116)), uint64(i64(0x20000000d)))
-		store32(mem, uint32(v3+i32(32)), uint32(i32(51006)))
+		store32(mem, uint32(v3+i32(32)), uint32(i32(51003)))
 		v2 = i32(1)
 		v11 = i32(6)
-		v10 = i32(60411)
+		v10 = i32(60449)
 		v13 = i32(2)
-		v6 = i32(51003)
+		v6 = i32(51000)
 	}
 l75:
 	store32(mem, uint32(v3+i32(124)), uint32(v13))
@@ -67434,40 +67434,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(76528))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(76560))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(76528))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(76560))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(76528))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(76528))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(76528))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(76528))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(76528))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(76528))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(76528))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(76560))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(76528))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(76560))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(76528))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(76528))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(76528))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(76528))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(76528))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(76528))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(76560))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -67583,21 +67583,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+76488))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+76520))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+76480))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+76512))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+76472))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+76504))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+76464))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+76496))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+76520))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+76552))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+76512))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+76544))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+76504))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+76536))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+76496))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+76528))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -67630,15 +67630,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(51003)))
-			v6 = i32(51006)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(51006)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(51000)))
+			v6 = i32(51003)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(51003)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(53064)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(53064)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(51003)))
+			v6 = i32(53061)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(53061)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(51000)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -67652,9 +67652,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(53064)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(53064)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(52598)))
+			v6 = i32(53061)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(53061)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(52595)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -67662,7 +67662,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		}
 	l5:
 		store32(mem, uint32(v2), uint32(v4))
-		_ = m._snprintf(v2+i32(4), i32(12), i32(27496), v2)
+		_ = m._snprintf(v2+i32(4), i32(12), i32(27534), v2)
 		mem = m.memory
 		store32(mem, uint32(v2+i32(48)+v3<<2), uint32(v2+i32(4)))
 		v7 = v3 + i32(1)
@@ -67671,7 +67671,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(52587)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(52584)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -67867,12 +67867,12 @@ l1:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint32(v3), uint32(v6))
 			t19 := v3
-			p18 := i32(31037)
+			p18 := i32(31075)
 			if v5 == i32(1) {
-				p18 = i32(32049)
+				p18 = i32(32087)
 			}
 			store32(mem, uint64(uint32(t19))+4, uint32(p18))
-			m._rlk_node_error_set(v2, i32(58), i32(49831), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(49828), v3)
 			mem = m.memory
 			goto l6
 		}
@@ -67896,12 +67896,12 @@ l1:
 			store32(mem, uint64(uint32(v3))+128, uint32(t25))
 			store32(mem, uint64(uint32(v3))+132, uint32(v6))
 			t27 := v3
-			p26 := i32(31037)
+			p26 := i32(31075)
 			if v5 == i32(1) {
-				p26 = i32(32049)
+				p26 = i32(32087)
 			}
 			store32(mem, uint64(uint32(t27))+136, uint32(p26))
-			m._rlk_node_error_set(v2, i32(57), i32(41893), v3+i32(128))
+			m._rlk_node_error_set(v2, i32(57), i32(41931), v3+i32(128))
 			mem = m.memory
 			goto l6
 		}
@@ -67918,11 +67918,11 @@ l1:
 					if !(t29 == 0) {
 						goto l9
 					}
-					v8 = i32(45782)
+					v8 = i32(45820)
 					goto l10
 				}
 			l9:
-				v8 = i32(41423)
+				v8 = i32(41461)
 				if uint32(v6) > uint32(i32(9)) {
 					goto l10
 				}
@@ -67936,12 +67936,12 @@ l1:
 					store32(mem, uint64(uint32(v3))+116, uint32(v6))
 					store32(mem, uint64(uint32(v3))+124, uint32(int32(uint32(v6)>>1)+i32(1)))
 					t42 := v3
-					p41 := i32(31037)
+					p41 := i32(31075)
 					if v8 == i32(1) {
-						p41 = i32(32049)
+						p41 = i32(32087)
 					}
 					store32(mem, uint64(uint32(t42))+120, uint32(p41))
-					m._rlk_node_error_set(v2, i32(57), i32(27446), v3+i32(112))
+					m._rlk_node_error_set(v2, i32(57), i32(27484), v3+i32(112))
 					mem = m.memory
 					t43 := int32(load32(mem, uint32(v2)))
 					v6 = t43
@@ -67956,13 +67956,13 @@ l1:
 					store32(mem, uint64(uint32(v3))+80, uint32(v3+i32(440)|i32(4)))
 					store32(mem, uint64(uint32(v3))+84, uint32(i32(48)))
 					t47 := v3
-					p46 := i32(73408)
+					p46 := i32(73446)
 					if uint32(v8) > uint32(i32(48)) {
-						p46 = i32(64361)
+						p46 = i32(64399)
 					}
 					store32(mem, uint64(uint32(t47))+92, uint32(p46))
 					store32(mem, uint64(uint32(v3))+88, uint32(v3+i32(160)))
-					m._rlk_node_error_set(v2, v6, i32(35065), v3+i32(80))
+					m._rlk_node_error_set(v2, v6, i32(35103), v3+i32(80))
 					mem = m.memory
 					goto l6
 				}
@@ -67971,12 +67971,12 @@ l1:
 				v7 = t30
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
 				t32 := v3
-				p31 := i32(31037)
+				p31 := i32(31075)
 				if v7 == i32(1) {
-					p31 = i32(32049)
+					p31 = i32(32087)
 				}
 				store32(mem, uint64(uint32(t32))+68, uint32(p31))
-				m._rlk_node_error_set(v2, v6, i32(34731), v3+i32(64))
+				m._rlk_node_error_set(v2, v6, i32(34769), v3+i32(64))
 				mem = m.memory
 				t33 := int32(load32(mem, uint64(uint32(v5))+312))
 				v6 = t33
@@ -67991,13 +67991,13 @@ l1:
 				store32(mem, uint64(uint32(v3))+32, uint32(v3+i32(440)|i32(4)))
 				store32(mem, uint64(uint32(v3))+36, uint32(i32(48)))
 				t37 := v3
-				p36 := i32(73408)
+				p36 := i32(73446)
 				if uint32(v8) > uint32(i32(48)) {
-					p36 = i32(64361)
+					p36 = i32(64399)
 				}
 				store32(mem, uint64(uint32(t37))+44, uint32(p36))
 				store32(mem, uint64(uint32(v3))+40, uint32(v3+i32(160)))
-				m._rlk_node_error_set(v2, v6, i32(35065), v3+i32(32))
+				m._rlk_node_error_set(v2, v6, i32(35103), v3+i32(32))
 				mem = m.memory
 				goto l6
 			}
@@ -68012,12 +68012,12 @@ l1:
 		store32(mem, uint64(uint32(v3))+20, uint32(v5))
 		store32(mem, uint64(uint32(v3))+28, uint32(int32(uint32(v5)>>1)+i32(1)))
 		t52 := v3
-		p51 := i32(31037)
+		p51 := i32(31075)
 		if v6 == i32(1) {
-			p51 = i32(32049)
+			p51 = i32(32087)
 		}
 		store32(mem, uint64(uint32(t52))+24, uint32(p51))
-		m._rlk_node_error_set(v2, i32(57), i32(27446), v3+i32(16))
+		m._rlk_node_error_set(v2, i32(57), i32(27484), v3+i32(16))
 	}
 l6:
 	m.___stack_pointer = v3 + i32(640)
@@ -68054,13 +68054,13 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+12, uint32(v2+i32(296)|i32(4)))
 		store32(mem, uint32(v2), uint32(i32(48)))
 		t6 := v2
-		p5 := i32(73408)
+		p5 := i32(73446)
 		if uint32(v0) > uint32(i32(48)) {
-			p5 = i32(64361)
+			p5 = i32(64399)
 		}
 		store32(mem, uint64(uint32(t6))+8, uint32(p5))
 		store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(16)))
-		m._rlk_node_error_set(v1, v3, i32(35043), v2)
+		m._rlk_node_error_set(v1, v3, i32(35081), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(496)
@@ -68141,28 +68141,28 @@ l1:
 		p13 = 1
 	}
 	v7 = p13
-	p14 := i32(52565)
+	p14 := i32(52562)
 	if v7 != 0 {
-		p14 = i32(52550)
+		p14 = i32(52547)
 	}
 	store32(mem, uint32(t12), uint32(p14))
 	store32(mem, uint64(uint32(v2))+8, uint32(v5))
 	store32(mem, uint32(v2+i32(20)), uint32(int32(uint32(v5)>>1)+i32(1)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v1))
 	t16 := v2 + i32(16)
-	p15 := i32(39123)
+	p15 := i32(39161)
 	if v1 == i32(1) {
-		p15 = i32(32356)
+		p15 = i32(32394)
 	}
 	store32(mem, uint32(t16), uint32(p15))
 	store32(mem, uint32(v2), uint32(v6))
 	t18 := v2
-	p17 := i32(31037)
+	p17 := i32(31075)
 	if v7 != 0 {
-		p17 = i32(32049)
+		p17 = i32(32087)
 	}
 	store32(mem, uint64(uint32(t18))+12, uint32(p17))
-	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(47681), v2)
+	m._rlk_warn(v4, i32(9), v8+int64(uint32(v1)), v6, i32(47719), v2)
 	m.___stack_pointer = v2 + i32(32)
 }
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
@@ -68376,7 +68376,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(76592), t41, p42)
+				m._rlk_group_init(t39, t40, i32(76624), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+1836, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -68657,7 +68657,7 @@ func (m *Module) _rlk_key_format_has_hash_tag(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncmp(v0, i32(35408), i32(2))
+				t1 := m._strncmp(v0, i32(35446), i32(2))
 				if t1 == 0 {
 					goto l1
 				}
@@ -68718,12 +68718,12 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v2 = i32(30088)
+		v2 = i32(30126)
 		t2 := int32(load32(mem, uint64(uint32(v0))+1672))
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(71831)
+		v2 = i32(71869)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -68732,7 +68732,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		v0 = i32(0)
 	l3:
 		{
-			t4 := m._strncmp(v1, i32(35408), i32(2))
+			t4 := m._strncmp(v1, i32(35446), i32(2))
 			mem = m.memory
 			if t4 == 0 {
 				goto l0
@@ -68771,7 +68771,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(71831)
+		p11 := i32(71869)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -68786,7 +68786,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(73408)
+	v7 = i32(73446)
 	mem := m.memory
 	{
 		{
@@ -68808,7 +68808,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			v9 = v3
 		l5:
 			{
-				t3 := m._strncmp(v9, i32(35408), i32(2))
+				t3 := m._strncmp(v9, i32(35446), i32(2))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -68853,7 +68853,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(76616))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(76648))))
 		v7 = t10
 		v8 = v7
 	}
@@ -68882,7 +68882,7 @@ l7:
 	store32(mem, uint32(v5), uint32(v6))
 	store32(mem, uint64(uint32(v5))+4, uint32(v4))
 	store32(mem, uint64(uint32(v5))+12, uint32(v4+v6))
-	_ = m._snprintf(v0+i32(8), i32(1072), i32(34350), v5)
+	_ = m._snprintf(v0+i32(8), i32(1072), i32(34388), v5)
 	m.___stack_pointer = v5 + i32(16)
 }
 func (m *Module) _rlk_hash_tag_apply(v0, v1, v2, v3 int32) int32 {
@@ -69075,7 +69075,7 @@ func (m *Module) _create_bounded_array(v0, v1 int32) int32 {
 		}
 	}
 l0:
-	store32(mem, uint64(uint32(v2))+60, uint32(i32(30494)))
+	store32(mem, uint64(uint32(v2))+60, uint32(i32(0x7744)))
 	return i32(0)
 }
 func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
@@ -69088,7 +69088,7 @@ func (m *Module) _create_bounded_string(v0, v1, v2 int32) int32 {
 		t2 := m.t0[uint(t1)].(func(int32, int32, int32) int32)(v0, v1, v2)
 		return t2
 	}
-	store32(mem, uint64(uint32(v3))+60, uint32(i32(41626)))
+	store32(mem, uint64(uint32(v3))+60, uint32(i32(41664)))
 	return i32(0)
 }
 func (m *Module) _rlk_slots_free(v0 int32) {
@@ -69736,7 +69736,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(73400), i32(5))
+									t12 := m._memcmp(v8, i32(73438), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -69744,10 +69744,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+54601])
+									t13 := int32(mem[uint64(uint32(i32(0)))+54598])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+54599))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+54596))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -69889,7 +69889,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(76640), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(76672), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -69972,7 +69972,7 @@ l0:
 			l18:
 				p65 := i32(0)
 				if uint32(v7) > uint32(v6) {
-					p65 = i32(41626)
+					p65 = i32(41664)
 				}
 				v6 = p65
 				goto l17
@@ -70051,7 +70051,7 @@ l0:
 							goto l17
 						}
 						mem[uint64(uint32(v0))+696] = byte(i32(0))
-						v6 = i32(28030)
+						v6 = i32(28068)
 						goto l22
 					}
 				l20:
@@ -70065,11 +70065,11 @@ l0:
 						if v6 == i32(6) {
 							goto l23
 						}
-						p76 := i32(28378)
+						p76 := i32(28416)
 						if v6 == i32(12) {
-							p76 = i32(28030)
+							p76 = i32(28068)
 						}
-						p77 := i32(28030)
+						p77 := i32(28068)
 						if v5 != 0 {
 							p77 = p76
 						}
@@ -70083,7 +70083,7 @@ l0:
 			l22:
 				store32(mem, uint32(v3), uint32(v6))
 				v6 = v0 + i32(568)
-				_ = m._snprintf(v6, i32(128), i32(35408), v3)
+				_ = m._snprintf(v6, i32(128), i32(35446), v3)
 				mem = m.memory
 				t80 := int32(load32(mem, uint64(uint32(v3))+12))
 				m._rlk_slots_free(t80)
@@ -70092,7 +70092,7 @@ l0:
 			}
 		}
 	l16:
-		store32(mem, uint32(v0+i32(68)), uint32(i32(17224)))
+		store32(mem, uint32(v0+i32(68)), uint32(i32(17262)))
 	l14:
 		t94 := int32(load32(mem, uint32(v0+i32(68))))
 		v0 = t94
@@ -70417,7 +70417,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -70703,7 +70703,7 @@ func (m *Module) _send_all(v0 int32) {
 				t13 := m._strerror(v3)
 				mem = m.memory
 				store32(mem, uint32(v1), uint32(t13))
-				_ = m._snprintf(v2+i32(8), i32(128), i32(35408), v1)
+				_ = m._snprintf(v2+i32(8), i32(128), i32(35446), v1)
 				mem = m.memory
 			}
 		l7:
@@ -71219,7 +71219,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(88952))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(89000))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -71352,7 +71352,7 @@ l1:
 			}
 			mem[uint32(t37)] = byte(p38)
 			store32(mem, uint32(v1), uint32(v2))
-			_ = m._snprintf(v5+i32(8), i32(128), i32(35408), v1)
+			_ = m._snprintf(v5+i32(8), i32(128), i32(35446), v1)
 			mem = m.memory
 			t40 := int32(load32(mem, uint64(uint32(v0))+8))
 			m._redisAsyncHandleRead(t40)
@@ -71595,7 +71595,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(53451)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(53448)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -71616,7 +71616,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(55016)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(55013)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -71643,11 +71643,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(79136)))+272))
+	t1 := int32(load32(mem, uint64(uint32(i32(79184)))+272))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(54582)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(54579)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -71683,7 +71683,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(49912), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(49909), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -71769,12 +71769,12 @@ func (m *Module) _on_type(v0, v1, v2 int32) {
 		}
 		t6 := int32(load32(mem, uint64(uint32(v1))+28))
 		v1 = t6
-		t7 := m._strcmp(v1, i32(41764))
+		t7 := m._strcmp(v1, i32(41802))
 		mem = m.memory
 		if t7 == 0 {
 			return
 		}
-		t8 := m._strcmp(v1, i32(43152))
+		t8 := m._strcmp(v1, i32(43190))
 		mem = m.memory
 		if t8 == 0 {
 			return
@@ -71862,7 +71862,7 @@ func (m *Module) _rlk_link_fail(v0, v1, v2 int32) {
 		goto l0
 	}
 	store32(mem, uint32(v3), uint32(v2))
-	m._rlk_node_error_set(v0+i32(10912), v1, i32(35408), v3)
+	m._rlk_node_error_set(v0+i32(10912), v1, i32(35446), v3)
 	mem = m.memory
 l0:
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -71948,11 +71948,11 @@ func (m *Module) _rlk_link_write_secret(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		if v0+i32(10916) == i32(41716) {
+		if v0+i32(10916) == i32(41754) {
 			goto l4
 		}
-		store32(mem, uint32(v3), uint32(i32(41716)))
-		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35408), v3)
+		store32(mem, uint32(v3), uint32(i32(41754)))
+		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35446), v3)
 		mem = m.memory
 	l4:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -71997,11 +71997,11 @@ func (m *Module) _rlk_link_ask(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l0:
-		if v0+i32(10916) == i32(41716) {
+		if v0+i32(10916) == i32(41754) {
 			goto l2
 		}
-		store32(mem, uint32(v5), uint32(i32(41716)))
-		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35408), v5)
+		store32(mem, uint32(v5), uint32(i32(41754)))
+		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35446), v5)
 		mem = m.memory
 	l2:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -72052,7 +72052,7 @@ func (m *Module) _rlk_link_refused(v0, v1 int32) {
 		}
 		store32(mem, uint32(v2), uint32(v2+i32(8)|i32(4)))
 		t1 := int32(load32(mem, uint64(uint32(v2))+8))
-		m._rlk_node_error_set(v1, t1, i32(35408), v2)
+		m._rlk_node_error_set(v1, t1, i32(35446), v2)
 		mem = m.memory
 	}
 l0:
@@ -72069,7 +72069,7 @@ func (m *Module) _rlk_link_unexpected(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_node_error_set(v0+i32(10912), i32(10), i32(34748), v2)
+	m._rlk_node_error_set(v0+i32(10912), i32(10), i32(34786), v2)
 	mem = m.memory
 	mem[uint32(v0+i32(9048))] = byte(i32(1))
 	t1 := int32(load32(mem, uint32(v0)))
@@ -72123,7 +72123,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(72359))
+					t7 := m._rlk_reply_denies(t6, i32(72397))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
@@ -72133,7 +72133,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				}
 			l3:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(52524))
+				t9 := m._rlk_wire_is_error(t8, i32(52521))
 				mem = m.memory
 				if t9 == 0 {
 					goto l2
@@ -72193,11 +72193,11 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 					}
 				l8:
-					if v4+i32(10916) == i32(41716) {
+					if v4+i32(10916) == i32(41754) {
 						goto l9
 					}
-					store32(mem, uint32(v3), uint32(i32(41716)))
-					m._rlk_node_error_set(v4+i32(10912), i32(1), i32(35408), v3)
+					store32(mem, uint32(v3), uint32(i32(41754)))
+					m._rlk_node_error_set(v4+i32(10912), i32(1), i32(35446), v3)
 					mem = m.memory
 				l9:
 					mem[uint64(uint32(v4))+9048] = byte(i32(1))
@@ -72364,7 +72364,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v7 != 0 {
 						p66 = i32(1)
 					}
-					m._rlk_node_error_set(t67, p66, i32(35408), v3+i32(32))
+					m._rlk_node_error_set(t67, p66, i32(35446), v3+i32(32))
 					mem = m.memory
 				}
 			l20:
@@ -72483,7 +72483,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t97+i32(96), v4+i32(9008))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t98, i32(76672))
+			m._rlk_node_down(t98, i32(76704))
 			mem = m.memory
 			goto l0
 		}
@@ -72495,22 +72495,22 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(50994))
+			t101 := m._rlk_wire_is_error(v2, i32(50991))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(54971))
+			t102 := m._rlk_wire_is_error(v2, i32(54968))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(53199))
+			t103 := m._rlk_wire_is_error(v2, i32(53196))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(56989))
+			t104 := m._rlk_wire_is_error(v2, i32(56986))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
@@ -72519,7 +72519,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			v1 = t105
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
 			v6 = t106
-			t107 := m._rlk_wire_is_error(v2, i32(56876))
+			t107 := m._rlk_wire_is_error(v2, i32(56873))
 			mem = m.memory
 			v0 = t107
 			{
@@ -72530,7 +72530,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					if v0 != 0 {
 						goto l29
 					}
-					t108 := m._rlk_wire_is_error(v2, i32(53187))
+					t108 := m._rlk_wire_is_error(v2, i32(53184))
 					mem = m.memory
 					if t108 == 0 {
 						goto l30
@@ -72591,7 +72591,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			if t124 != 0 {
 				goto l0
 			}
-			t125 := m._rlk_reply_denies(v2, i32(72192))
+			t125 := m._rlk_reply_denies(v2, i32(72230))
 			mem = m.memory
 			if t125 == 0 {
 				goto l0
@@ -72620,7 +72620,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 			t128 := int32(load32(mem, uint32(v2)))
 			v0 = t128
 			store32(mem, uint64(uint32(v3))+16, uint32(v2+i32(4)))
-			m._rlk_node_error_set(v1, v0, i32(35408), v3+i32(16))
+			m._rlk_node_error_set(v1, v0, i32(35446), v3+i32(16))
 			mem = m.memory
 		}
 	l35:
@@ -72879,11 +72879,11 @@ l4:
 			}
 		}
 	l5:
-		if v0+i32(10916) == i32(41716) {
+		if v0+i32(10916) == i32(41754) {
 			goto l7
 		}
-		store32(mem, uint32(v2), uint32(i32(41716)))
-		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35408), v2)
+		store32(mem, uint32(v2), uint32(i32(41754)))
+		m._rlk_node_error_set(v0+i32(10912), i32(1), i32(35446), v2)
 		mem = m.memory
 	l7:
 		mem[uint32(v0+i32(9048))] = byte(i32(1))
@@ -73002,7 +73002,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			store64(mem, uint32(v2+i32(8)+i32(8)), uint64(t6))
 			t7 := int64(load64(mem, uint64(uint32(v2))+56))
 			store64(mem, uint64(uint32(v2))+8, uint64(t7))
-			t8 := m._rlk_dial(v2+i32(8), i32(76868), v0+i32(8), v2+i32(104))
+			t8 := m._rlk_dial(v2+i32(8), i32(76900), v0+i32(8), v2+i32(104))
 			mem = m.memory
 			t9 := v0
 			v5 = t8
@@ -73139,7 +73139,7 @@ func (m *Module) fn747(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(138), i32(0), i32(76880), i32(14))
+		t1 := m._rlk_io_command(v0, i32(138), i32(0), i32(76912), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -73179,13 +73179,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(54602))
+				t3 := m._rlk_wire_is_error(t2, i32(54599))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(53425))
+				t5 := m._rlk_wire_is_error(t4, i32(53422))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -73250,7 +73250,7 @@ func (m *Module) _rlk_login_start(v0 int32) {
 			if t6 == 0 {
 				goto l2
 			}
-			t7 := m._strcmp(v4, i32(28968))
+			t7 := m._strcmp(v4, i32(29006))
 			mem = m.memory
 			var p8 int32
 			if t7 != i32(0) {
@@ -73290,7 +73290,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(53100))
+				m._rlk_link_unexpected(v0, i32(53097))
 				goto l0
 			case 0, 4:
 				{
@@ -73349,38 +73349,38 @@ func (m *Module) _send_facts(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v1), uint32(v3))
-		_ = m._snprintf(v1+i32(80), i32(16), i32(27496), v1)
+		_ = m._snprintf(v1+i32(80), i32(16), i32(27534), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(52591)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(52588)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(142), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
-	store32(mem, uint64(uint32(v1))+68, uint32(i32(37682)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(53182)))
+	store32(mem, uint64(uint32(v1))+68, uint32(i32(37720)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(53179)))
 	m._rlk_link_ask(v0, i32(143), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+60, uint32(i32(17245)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(53182)))
+	store32(mem, uint64(uint32(v1))+60, uint32(i32(17283)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(53179)))
 	m._rlk_link_ask(v0, i32(143), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+52, uint32(i32(39749)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(53182)))
+	store32(mem, uint64(uint32(v1))+52, uint32(i32(39787)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(53179)))
 	m._rlk_link_ask(v0, i32(143), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(46379)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(53182)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(46417)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(53179)))
 	m._rlk_link_ask(v0, i32(143), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+36, uint32(i32(30594)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(53182)))
+	store32(mem, uint64(uint32(v1))+36, uint32(i32(30632)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(53179)))
 	m._rlk_link_ask(v0, i32(143), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(45155)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(64414)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(52587)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(54987)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(45193)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(64452)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(52584)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(54984)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -73403,7 +73403,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(54629))
+			m._rlk_link_unexpected(v0, i32(54626))
 			return
 		}
 	l1:
@@ -73434,7 +73434,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(52591))
+			m._rlk_link_unexpected(v0, i32(52588))
 			return
 		}
 	l1:
@@ -73443,7 +73443,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(47508))
+			t3 := m._rlk_reply_says(t2, i32(47546))
 			if t3 == 0 {
 				goto l3
 			}
@@ -73474,7 +73474,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(53182))
+				m._rlk_link_unexpected(v0, i32(53179))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -73510,7 +73510,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(52580))
+				m._rlk_link_unexpected(v0, i32(52577))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -73569,40 +73569,40 @@ func (m *Module) _go_on(v0 int32) {
 					if t5 == 0 {
 						goto l2
 					}
-					p6 := i32(32102)
+					p6 := i32(32140)
 					if v2 == i32(1) {
-						p6 = i32(30605)
+						p6 = i32(30643)
 					}
 					v2 = p6
-					v3 = i32(51279)
+					v3 = i32(51276)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(51279)
-				v2 = i32(32102)
+				v3 = i32(51276)
+				v2 = i32(32140)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(51279)
+				p8 := i32(51276)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
 				v3 = p8
-				p9 := i32(32102)
+				p9 := i32(32140)
 				if v2 == i32(1) {
-					p9 = i32(30605)
+					p9 = i32(30643)
 				}
 				v2 = p9
 			}
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(55034), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9068), i32(33), i32(55031), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -73617,7 +73617,7 @@ func (m *Module) _go_on(v0 int32) {
 			if t12 == 0 {
 				goto l6
 			}
-			m._rlk_link_fail(v0, i32(1), i32(30636))
+			m._rlk_link_fail(v0, i32(1), i32(30674))
 			mem = m.memory
 			goto l0
 		}
@@ -73662,7 +73662,7 @@ func (m *Module) _go_on(v0 int32) {
 				}
 			}
 		l9:
-			m._rlk_link_fail(v0, i32(7), i32(30780))
+			m._rlk_link_fail(v0, i32(7), i32(30818))
 			mem = m.memory
 			goto l0
 		}
@@ -73691,7 +73691,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t27
 				store32(mem, uint64(uint32(v1))+48, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(37169), v1+i32(48))
+				m._rlk_node_error_set(v2, v4, i32(37207), v1+i32(48))
 				mem = m.memory
 				goto l10
 			}
@@ -73705,7 +73705,7 @@ func (m *Module) _go_on(v0 int32) {
 				mem = m.memory
 				v4 = t29
 				store32(mem, uint64(uint32(v1))+32, uint32(v3))
-				m._rlk_node_error_set(v2, v4, i32(37240), v1+i32(32))
+				m._rlk_node_error_set(v2, v4, i32(37278), v1+i32(32))
 				mem = m.memory
 				goto l10
 			}
@@ -73722,7 +73722,7 @@ func (m *Module) _go_on(v0 int32) {
 			v5 = t32
 			store32(mem, uint64(uint32(v1))+20, uint32(v3))
 			store32(mem, uint64(uint32(v1))+16, uint32(v5))
-			m._rlk_node_error_set(v2, v4, i32(35365), v1+i32(16))
+			m._rlk_node_error_set(v2, v4, i32(35403), v1+i32(16))
 			mem = m.memory
 		}
 	l10:
@@ -73753,7 +73753,7 @@ func (m *Module) _go_on(v0 int32) {
 			t41 := m._strchr(v2, i32(123))
 			mem = m.memory
 			v3 = t41
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(7786)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(7824)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v2))
 			t43 := v1
 			p42 := i32(192)
@@ -73761,9 +73761,9 @@ func (m *Module) _go_on(v0 int32) {
 				p42 = i32(0)
 			}
 			store32(mem, uint32(t43), uint32(p42))
-			_ = m._snprintf(v1+i32(80), i32(202), i32(34341), v1)
+			_ = m._snprintf(v1+i32(80), i32(202), i32(34379), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(53451)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(53448)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(145), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -73815,7 +73815,7 @@ func (m *Module) _on_tag_shard(v0, v1, v2 int32) {
 			case 0:
 				store32(mem, uint32(v3), uint32(i32(191)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v0+i32(1404)))
-				_ = m._snprintf(v0+i32(9768), i32(192), i32(33879), v3)
+				_ = m._snprintf(v0+i32(9768), i32(192), i32(33917), v3)
 				goto l0
 			case 3:
 				m._rlk_server_error_shard(v0, v0+i32(9768), v1)
@@ -73883,7 +73883,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			store32(mem, uint64(uint32(v2))+4, uint32(v5))
 			store32(mem, uint64(uint32(v2))+12, uint32(v4))
 			store32(mem, uint32(v2), uint32(v4-v5))
-			_ = m._snprintf(v2+i32(16), i32(1072), i32(34350), v2)
+			_ = m._snprintf(v2+i32(16), i32(1072), i32(34388), v2)
 			mem = m.memory
 			v5 = v2 + i32(16)
 		}
@@ -73891,12 +73891,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(73408)
+		v7 = i32(73446)
 		t11 := int32(load32(mem, uint64(uint32(v3))+360))
 		t13 := v1
 		p12 := v3 + i32(408)
 		if t11 == i32(3) {
-			p12 = i32(73408)
+			p12 = i32(73446)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(368))))
@@ -73908,9 +73908,9 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			}
 			t16 := m._rlk_server_info_is_cluster(v0)
 			mem = m.memory
-			p17 := i32(30525)
+			p17 := i32(30563)
 			if t16 != 0 {
-				p17 = i32(73408)
+				p17 = i32(73446)
 			}
 			v7 = p17
 		}
@@ -73929,12 +73929,12 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(63373))
+	t2 := m._strcspn(v4, i32(63411))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
 	store32(mem, uint64(uint32(v3))+16, uint32(v5))
-	_ = m._snprintf(v3+i32(32), i32(72), i32(33879), v3+i32(16))
+	_ = m._snprintf(v3+i32(32), i32(72), i32(33917), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + i32(408)
 	t4 := int32(load32(mem, uint64(uint32(v1))+4))
@@ -73972,7 +73972,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(72920), v3)
+	t9 := m._sprintf(v4, i32(72958), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(48)
 	{
@@ -73984,11 +73984,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(73408)
+		v4 = i32(73446)
 		goto l4
 	}
 l3:
-	v4 = i32(62635)
+	v4 = i32(62673)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -74085,7 +74085,7 @@ func (m *Module) _add_list(v0, v1, v2, v3 int32) int32 {
 				l4:
 					store32(mem, uint64(uint32(v4))+4, uint32(v10))
 					store32(mem, uint32(v4), uint32(v4+i32(1104)))
-					_ = m._snprintf(v4+i32(16), i32(544), i32(34404), v4)
+					_ = m._snprintf(v4+i32(16), i32(544), i32(34442), v4)
 					mem = m.memory
 					{
 						t15 := int32(load32(mem, uint32(v9+i32(1684))))
@@ -74251,7 +74251,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 			store32(mem, uint64(uint32(v3))+20, uint32(v4))
 			store32(mem, uint64(uint32(v3))+28, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v2-v4))
-			_ = m._snprintf(v3+i32(400), i32(1072), i32(34350), v3+i32(16))
+			_ = m._snprintf(v3+i32(400), i32(1072), i32(34388), v3+i32(16))
 			mem = m.memory
 			m._rlk_profile_format(v3+i32(56), v3+i32(64), v3+i32(400))
 			mem = m.memory
@@ -74270,7 +74270,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(73199))
+				t36 := m._strcspn(v2, i32(73237))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -74634,9 +74634,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 				v3 = t45
 				t46 := int32(load16(mem, uint64(uint32(v5))+14))
 				store32(mem, uint64(uint32(v1))+20, uint32(t46))
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(41430)))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(41468)))
 				store32(mem, uint64(uint32(v1))+24, uint32(v3+(v1+i32(448))+i32(18)))
-				m._rlk_trace(v0, i32(33875), v1+i32(16))
+				m._rlk_trace(v0, i32(33913), v1+i32(16))
 				mem = m.memory
 				t47 := int32(load32(mem, uint64(uint32(v1))+2520))
 				v2 = t47
@@ -74708,9 +74708,9 @@ func (m *Module) _compare_all(v0 int32) int32 {
 					v3 = t55
 					t56 := int32(load16(mem, uint64(uint32(v4))+14))
 					store32(mem, uint64(uint32(v1))+4, uint32(t56))
-					store32(mem, uint32(v1), uint32(i32(42868)))
+					store32(mem, uint32(v1), uint32(i32(42906)))
 					store32(mem, uint64(uint32(v1))+8, uint32(v7+v3+i32(5708)))
-					m._rlk_trace(v0, i32(33875), v1)
+					m._rlk_trace(v0, i32(33913), v1)
 					mem = m.memory
 					t57 := int32(load32(mem, uint64(uint32(v7))+7760))
 					v5 = t57
@@ -75438,7 +75438,7 @@ func (m *Module) _compare_each(v0, v1, v2 int32) {
 							}
 						l38:
 							store32(mem, uint32(v3), uint32(v3+i32(816)))
-							m._rlk_warn(v17, i32(0), v12, v7, i32(35408), v3)
+							m._rlk_warn(v17, i32(0), v12, v7, i32(35446), v3)
 							mem = m.memory
 						}
 					l32:
@@ -75584,7 +75584,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(79136)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(79184)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -75600,9 +75600,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(60411)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(60449)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(54582)))
+			store32(mem, uint32(v1), uint32(i32(54579)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11240))))
@@ -75878,7 +75878,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(73404))
+		t3 := m._strcspn(v3, i32(73442))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -76045,7 +76045,7 @@ func (m *Module) _rlk_profile_format(v0, v1, v2 int32) {
 		store32(mem, uint64(uint32(v3))+8, uint32(v5))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(16)))
-		t4 := m._sprintf(v1, i32(27163), v3)
+		t4 := m._sprintf(v1, i32(27201), v3)
 		mem = m.memory
 		v4 = t4
 	}
@@ -76061,7 +76061,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(72920), v3+i32(16))
+	t1 := m._sprintf(v0, i32(72958), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -76102,7 +76102,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 		store32(mem, uint64(uint32(v3))+8, uint32(v1))
 		store32(mem, uint32(v3), uint32(i32(151)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(32)))
-		t5 := m._sprintf(v4, i32(27163), v3)
+		t5 := m._sprintf(v4, i32(27201), v3)
 		v0 = t5
 	}
 l1:
@@ -76123,17 +76123,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(64312), i32(4))
+				t1 := m._strncmp(v1, i32(64350), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(57725), i32(10))
+				t2 := m._strncmp(v1, i32(57722), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(57747), i32(6))
+				t3 := m._strncmp(v1, i32(57744), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -76145,7 +76145,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 			v1 = t4
 			store32(mem, uint64(uint32(v3))+20, uint32(v2))
 			store32(mem, uint64(uint32(v3))+16, uint32(v1))
-			_ = m._snprintf(v3+i32(48), i32(1024), i32(34462), v3+i32(16))
+			_ = m._snprintf(v3+i32(48), i32(1024), i32(34500), v3+i32(16))
 			mem = m.memory
 			v1 = v3 + i32(48)
 			goto l2
@@ -76157,14 +76157,14 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(v3))+36, uint32(v2))
 		store32(mem, uint64(uint32(v3))+32, uint32(v1))
-		_ = m._snprintf(v3+i32(48), i32(1024), i32(34471), v3+i32(32))
+		_ = m._snprintf(v3+i32(48), i32(1024), i32(34509), v3+i32(32))
 		mem = m.memory
 		v1 = v3 + i32(48)
 	}
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(72524))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(72562))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -76200,7 +76200,7 @@ l2:
 		store32(mem, uint64(uint32(v3))+8, uint32(v4))
 		store32(mem, uint32(v3), uint32(i32(63)))
 		store32(mem, uint64(uint32(v3))+4, uint32(v3+i32(1072)))
-		t11 := m._sprintf(v0, i32(27163), v3)
+		t11 := m._sprintf(v0, i32(27201), v3)
 		v2 = t11
 	}
 l4:
@@ -76213,7 +76213,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(62650), v4)
+	t1 := m._sprintf(v0, i32(62688), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -76395,7 +76395,7 @@ l0:
 				v11 = i32(1)
 				{
 					t12 := int32(int8(mem[uint32(v5)]))
-					t13 := m._memchr(i32(16988), t12, i32(3))
+					t13 := m._memchr(i32(17026), t12, i32(3))
 					mem = m.memory
 					if t13 != 0 {
 						goto l17
@@ -76412,7 +76412,7 @@ l0:
 						v8 = v8 + i32(-1)
 						v1 = v10 + i32(1)
 						t14 := int32(int8(mem[uint32(v10)]))
-						t15 := m._memchr(i32(16988), t14, i32(3))
+						t15 := m._memchr(i32(17026), t14, i32(3))
 						mem = m.memory
 						if t15 != 0 {
 							goto l19
@@ -76538,19 +76538,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(57401), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(57398), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(57661), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(57658), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(57460), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(57457), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(57432), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(57429), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -76564,9 +76564,9 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 			}
 		}
 	l0:
-		t7 := int64(load64(mem, uint64(uint32(i32(0)))+28763))
+		t7 := int64(load64(mem, uint64(uint32(i32(0)))+28801))
 		store64(mem, uint32(v0+i32(7)), uint64(t7))
-		t8 := int64(load64(mem, uint64(uint32(i32(0)))+28756))
+		t8 := int64(load64(mem, uint64(uint32(i32(0)))+28794))
 		store64(mem, uint32(v0), uint64(t8))
 		goto l2
 	}
@@ -76575,7 +76575,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(64773), v2)
+	_ = m._snprintf(v0, i32(256), i32(64811), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -77193,7 +77193,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(62652), i32(7))
+				t21 := m._memcmp(t20, i32(62690), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -77242,7 +77242,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(62652), i32(7))
+				t27 := m._memcmp(t26, i32(62690), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -77348,7 +77348,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			store32(mem, uint32(v4), uint32(v1+i32(404)))
 			store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(944)))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(432)))
-			_ = m._snprintf(v3, i32(1536), i32(32976), v4)
+			_ = m._snprintf(v3, i32(1536), i32(33014), v4)
 			mem = m.memory
 			goto l2
 		}
@@ -77359,21 +77359,21 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				store32(mem, uint64(uint32(v4))+56, uint32(v2))
 				store32(mem, uint64(uint32(v4))+52, uint32(v6))
 				store32(mem, uint64(uint32(v4))+48, uint32(v1))
-				_ = m._snprintf(v3, i32(1536), i32(33214), v4+i32(48))
+				_ = m._snprintf(v3, i32(1536), i32(33252), v4+i32(48))
 				mem = m.memory
 				goto l2
 			}
 			store32(mem, uint64(uint32(v4))+40, uint32(v2))
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			store32(mem, uint64(uint32(v4))+32, uint32(v1))
-			_ = m._snprintf(v3, i32(1536), i32(32856), v4+i32(32))
+			_ = m._snprintf(v3, i32(1536), i32(32894), v4+i32(32))
 			mem = m.memory
 			goto l2
 		}
 		store32(mem, uint64(uint32(v4))+24, uint32(v2))
 		store32(mem, uint64(uint32(v4))+20, uint32(v6))
 		store32(mem, uint64(uint32(v4))+16, uint32(v1+i32(404)))
-		_ = m._snprintf(v3, i32(1536), i32(33091), v4+i32(16))
+		_ = m._snprintf(v3, i32(1536), i32(33129), v4+i32(16))
 		mem = m.memory
 		goto l2
 	case 1:
@@ -77436,7 +77436,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+64, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+72, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(29955), v4+i32(64))
+		_ = m._snprintf(v3, i32(1536), i32(29993), v4+i32(64))
 		mem = m.memory
 		goto l2
 	case 3:
@@ -77447,9 +77447,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t29 := v2
 		v5 = t28
 		v6 = t29 - v5*i32(1000)
-		p30 := i32(35437)
+		p30 := i32(35475)
 		if v6 != 0 {
-			p30 = i32(31961)
+			p30 = i32(31999)
 		}
 		store32(mem, uint64(uint32(t27))+116, uint32(p30))
 		t32 := v4
@@ -77458,7 +77458,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p31 = v2
 		}
 		store32(mem, uint64(uint32(t32))+112, uint32(p31))
-		_ = m._snprintf(v4+i32(432), i32(24), i32(34655), v4+i32(112))
+		_ = m._snprintf(v4+i32(432), i32(24), i32(34693), v4+i32(112))
 		mem = m.memory
 		t34 := int32(load32(mem, uint64(uint32(v0))+4))
 		t35 := v4
@@ -77467,9 +77467,9 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		t37 := v2
 		v5 = t36
 		v6 = t37 - v5*i32(1000)
-		p38 := i32(35437)
+		p38 := i32(35475)
 		if v6 != 0 {
-			p38 = i32(31961)
+			p38 = i32(31999)
 		}
 		store32(mem, uint64(uint32(t35))+100, uint32(p38))
 		t40 := v4
@@ -77478,12 +77478,12 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			p39 = v2
 		}
 		store32(mem, uint64(uint32(t40))+96, uint32(p39))
-		_ = m._snprintf(v4+i32(944), i32(24), i32(34655), v4+i32(96))
+		_ = m._snprintf(v4+i32(944), i32(24), i32(34693), v4+i32(96))
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(53596), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(53593), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -77514,7 +77514,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(62652), i32(7))
+						t47 := m._memcmp(t46, i32(62690), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -77564,7 +77564,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(62652), i32(7))
+							t55 := m._memcmp(t54, i32(62690), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -77598,20 +77598,20 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(46167)
-			v6 = i32(37913)
+			v5 = i32(46205)
+			v6 = i32(37951)
 			goto l25
 		}
 	l15:
 		v2 = v1 + i32(404)
 	l24:
-		v5 = i32(44711)
-		v6 = i32(31403)
+		v5 = i32(44749)
+		v6 = i32(31441)
 	l25:
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(53728), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(53725), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -77654,7 +77654,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			m._count(v4+i32(944), v0, i32(0), v1, i32(0), v4+i32(176))
 			mem = m.memory
 			v5 = v1 + i32(404)
-			v2 = i32(27886)
+			v2 = i32(27924)
 			{
 				t64 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t64
@@ -77701,7 +77701,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 			l33:
 				m._count(v4+i32(944), v0, i32(1), v1, i32(1), v4+i32(176))
 				mem = m.memory
-				v2 = i32(30364)
+				v2 = i32(30402)
 				t73 := int32(load32(mem, uint64(uint32(v4))+944))
 				v6 = t73
 				t74 := int32(load32(mem, uint64(uint32(v4))+948))
@@ -77714,11 +77714,11 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l34:
-			v2 = i32(28017)
+			v2 = i32(28055)
 		l31:
 			store32(mem, uint64(uint32(v4))+164, uint32(v2))
 			store32(mem, uint64(uint32(v4))+160, uint32(v5))
-			_ = m._snprintf(v3, i32(1536), i32(43157), v4+i32(160))
+			_ = m._snprintf(v3, i32(1536), i32(43195), v4+i32(160))
 			mem = m.memory
 			goto l2
 		}
@@ -77731,7 +77731,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				if v6 != 0 {
 					goto l35
 				}
-				v2 = i32(27899)
+				v2 = i32(27937)
 				goto l36
 			}
 		l35:
@@ -77762,16 +77762,16 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 				}
 			}
 		l38:
-			p80 := i32(27899)
+			p80 := i32(27937)
 			if v1&i32(1) != 0 {
-				p80 = i32(30354)
+				p80 = i32(30392)
 			}
 			v2 = p80
 		}
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(46005), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(46043), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -77842,28 +77842,28 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(73408)
+				v1 = i32(73446)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(72963)
+			v1 = i32(73001)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(73408)
+			p10 := i32(73446)
 			if v8 != 0 {
-				p10 = i32(72982)
+				p10 = i32(73020)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(73408)
+			p12 := i32(73446)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
 			store32(mem, uint64(uint32(t13))+12, uint32(p12))
 			store32(mem, uint64(uint32(v4))+4, uint32(v4+i32(16)))
-			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(34359), v4)
+			t14 := m._snprintf(v3+v8, i32(512)-v8, i32(34397), v4)
 			mem = m.memory
 			v8 = t14 + v8
 			t15 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -77951,16 +77951,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(73199))
+			t2 := m._strcspn(v0, i32(73237))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(50936))
+			t3 := m._strspn(v0, i32(50933))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(73024), i32(4))
+			t4 := m._strncmp(v0, i32(73062), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -78047,97 +78047,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(52603))
+		t0 := m._rlk_wire_is_error(v0, i32(52600))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(54602))
+		t1 := m._rlk_wire_is_error(v0, i32(54599))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(53425))
+		t2 := m._rlk_wire_is_error(v0, i32(53422))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(54563))
+		t3 := m._rlk_wire_is_error(v0, i32(54560))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(50994))
+		t4 := m._rlk_wire_is_error(v0, i32(50991))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(53199))
+		t5 := m._rlk_wire_is_error(v0, i32(53196))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(54971))
+		t6 := m._rlk_wire_is_error(v0, i32(54968))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(54999))
+		t7 := m._rlk_wire_is_error(v0, i32(54996))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(53432))
+		t8 := m._rlk_wire_is_error(v0, i32(53429))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(52826))
+		t9 := m._rlk_wire_is_error(v0, i32(52823))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(52533))
+		t10 := m._rlk_wire_is_error(v0, i32(52530))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(56876))
+		t11 := m._rlk_wire_is_error(v0, i32(56873))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(54587))
+		t12 := m._rlk_wire_is_error(v0, i32(54584))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(53210))
+		t13 := m._rlk_wire_is_error(v0, i32(53207))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(53187))
+		t14 := m._rlk_wire_is_error(v0, i32(53184))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(55011))
+		t15 := m._rlk_wire_is_error(v0, i32(55008))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -78145,7 +78145,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(77024))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(77056))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -78187,7 +78187,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(77028))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(77060))))
 			return t20
 		}
 	l1:
@@ -78198,12 +78198,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(76900))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(76932))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(72932))
+	t0 := m._strstr(v0, i32(72970))
 	v1 = t0
 	mem := m.memory
 	{
@@ -78214,7 +78214,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(0)
-			t2 := m._strstr(v0, i32(30230))
+			t2 := m._strstr(v0, i32(30268))
 			mem = m.memory
 			v3 = t2
 			if v3 == 0 {
@@ -78263,7 +78263,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(72518))
+			t6 := m._strstr(v0, i32(72556))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -78309,11 +78309,11 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 		}
 	l7:
 		v2 = i32(3)
-		t10 := m._strstr(v0, i32(40488))
+		t10 := m._strstr(v0, i32(40526))
 		if t10 != 0 {
 			goto l1
 		}
-		t11 := m._strstr(v0, i32(26661))
+		t11 := m._strstr(v0, i32(26699))
 		p12 := i32(1)
 		if t11 != 0 {
 			p12 = i32(2)
@@ -78327,7 +78327,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(53425))
+		t0 := m._rlk_wire_is_error(v0, i32(53422))
 		if t0 == 0 {
 			goto l0
 		}
@@ -78335,7 +78335,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(72932))
+		t2 := m._strstr(v0, i32(72970))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -78388,9 +78388,9 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 	l2:
 		t7 := v3
 		t8 := v2
-		p6 := i32(73408)
+		p6 := i32(73446)
 		if v1 != 0 {
-			p6 = i32(40152)
+			p6 = i32(40190)
 		}
 		m._rlk_encode_get(t7, t8, p6)
 		mem = m.memory
@@ -78568,7 +78568,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(10721))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(55021)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(55018)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -78617,7 +78617,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			v6 = t27
 		}
 	l8:
-		m._rlk_encode_get(v1, v6, i32(32118))
+		m._rlk_encode_get(v1, v6, i32(32156))
 		mem = m.memory
 		{
 			t28 := int32(load32(mem, uint32(v0)))
@@ -78759,7 +78759,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(10721))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(55021)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(55018)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -78847,7 +78847,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		if t17 != 0 {
 			goto l0
 		}
-		t18 := m._strcspn(v0+i32(10656), i32(73199))
+		t18 := m._strcspn(v0+i32(10656), i32(73237))
 		mem = m.memory
 		v5 = t18
 		if v5 == 0 {
@@ -78915,13 +78915,13 @@ l0:
 	store64(mem, uint64(uint32(v3))+192, uint64(v2))
 	mem[uint64(uint32(v3))+200] = byte(v10)
 	t31 := v3
-	p30 := i32(73408)
+	p30 := i32(73446)
 	if v5 != 0 {
 		p30 = v0 + v5<<6 + i32(7902)
 	}
 	store32(mem, uint64(uint32(t31))+184, uint32(p30))
 	v5 = v0 + i32(10496)
-	_ = m._snprintf(v5, i32(160), i32(34477), v3)
+	_ = m._snprintf(v5, i32(160), i32(34515), v3)
 	mem = m.memory
 	store64(mem, uint32(v0+i32(9264)), uint64(v1))
 	t33 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -78981,7 +78981,7 @@ func (m *Module) _rlk_restart_guard_set_born(v0 int32, v1 int64) {
 	store32(mem, uint32(v2+i32(16)), uint32(v0+i32(10288)))
 	store64(mem, uint64(uint32(v2))+8, uint64(v1))
 	store32(mem, uint32(v2), uint32(v0+i32(10355)))
-	_ = m._snprintf(v0+i32(10496), i32(160), i32(34477), v2)
+	_ = m._snprintf(v0+i32(10496), i32(160), i32(34515), v2)
 	mem = m.memory
 	store64(mem, uint64(uint32(v0))+10464, uint64(v1))
 	m.___stack_pointer = v2 + i32(32)
@@ -79187,7 +79187,7 @@ func (m *Module) fn802(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(55021))
+		m._rlk_link_unexpected(v0, i32(55018))
 		mem = m.memory
 		goto l0
 	l3:
@@ -79231,7 +79231,7 @@ func (m *Module) fn803(v0, v1, v2 int32) {
 					t7 := int32(load32(mem, uint64(uint32(v1))+28))
 					store32(mem, uint64(uint32(v3))+32, uint32(t7))
 					v4 = v0 + i32(9392)
-					_ = m._snprintf(v4, i32(160), i32(35408), v3+i32(32))
+					_ = m._snprintf(v4, i32(160), i32(35446), v3+i32(32))
 					mem = m.memory
 					t9 := m._strlen(v4)
 					mem = m.memory
@@ -79239,7 +79239,7 @@ func (m *Module) fn803(v0, v1, v2 int32) {
 					if t9 == t10 {
 						goto l4
 					}
-					m._rlk_link_fail(v0, i32(1), i32(42148))
+					m._rlk_link_fail(v0, i32(1), i32(42186))
 					mem = m.memory
 					goto l0
 				}
@@ -79274,22 +79274,22 @@ func (m *Module) fn803(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10355)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(49820), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(49817), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9384])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(51006)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(51003)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(52561)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(52558)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(152), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(53064)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(53061)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(52561)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(52558)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9392)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(152), i32(5), v3+i32(76), i32(0))
@@ -79326,13 +79326,13 @@ func (m *Module) fn803(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(52561))
+				m._rlk_link_unexpected(v0, i32(52558))
 				mem = m.memory
 				goto l0
 			case 5:
 				{
 					t23 := int32(load32(mem, uint64(uint32(v1))+28))
-					t24 := m._rlk_reply_says(t23, i32(35454))
+					t24 := m._rlk_reply_says(t23, i32(35492))
 					mem = m.memory
 					if t24 != 0 {
 						goto l11
@@ -79566,21 +79566,21 @@ func (m *Module) _on_written(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9272)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9388, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(55021)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(55018)))
 				m._rlk_link_ask(v0, i32(153), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(52587)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(57375)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(53064)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(57375)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(52584)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(57372)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(53061)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(57372)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(52561)))
+				store32(mem, uint32(v3), uint32(i32(52558)))
 				m._rlk_link_ask(v0, i32(154), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(45761))
+		m._rlk_link_unexpected(v0, i32(45799))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -79608,7 +79608,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(73408)
+	v4 = i32(73446)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -79618,7 +79618,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(73408)
+		p5 := i32(73446)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -79630,7 +79630,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(57895))
+			t6 := m._strspn(v4, i32(57892))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -79709,7 +79709,7 @@ func (m *Module) _rlk_restart_guard_on_reply(v0, v1 int32) {
 		}
 	}
 l0:
-	m._rlk_link_unexpected(v0, i32(28273))
+	m._rlk_link_unexpected(v0, i32(28311))
 	mem = m.memory
 	goto l2
 l1:
@@ -79728,7 +79728,7 @@ l1:
 		}
 		t15 := int32(load32(mem, uint64(uint32(v5))+28))
 		store32(mem, uint64(uint32(v2))+48, uint32(t15))
-		_ = m._snprintf(v0+i32(10656), i32(64), i32(35408), v2+i32(48))
+		_ = m._snprintf(v0+i32(10656), i32(64), i32(35446), v2+i32(48))
 		mem = m.memory
 		t17 := int32(load32(mem, uint64(uint32(v1))+36))
 		v4 = t17
@@ -79787,30 +79787,30 @@ l3:
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			_ = m._snprintf(v2+i32(176), i32(1078), i32(40150), v2+i32(32))
+			_ = m._snprintf(v2+i32(176), i32(1078), i32(40188), v2+i32(32))
 			mem = m.memory
 			t32 := int64(load64(mem, uint64(uint32(v0))+9264))
 			store64(mem, uint64(uint32(v2))+16, uint64(t32))
-			_ = m._snprintf(v2+i32(144), i32(24), i32(27368), v2+i32(16))
+			_ = m._snprintf(v2+i32(144), i32(24), i32(27406), v2+i32(16))
 			mem = m.memory
 			t34 := v2
 			v1 = v1 + v4*i32(312)
 			t35 := int64(load64(mem, uint32(v1+i32(1144))))
 			store64(mem, uint32(t34), uint64(t35))
-			_ = m._snprintf(v2+i32(112), i32(24), i32(27368), v2)
+			_ = m._snprintf(v2+i32(112), i32(24), i32(27406), v2)
 			mem = m.memory
 			store32(mem, uint64(uint32(v2))+104, uint32(v1+i32(840)))
 			store32(mem, uint64(uint32(v2))+92, uint32(v0+i32(10355)))
-			t37 := int32(load32(mem, uint64(uint32(i32(79136)))+320))
+			t37 := int32(load32(mem, uint64(uint32(i32(79184)))+320))
 			store32(mem, uint64(uint32(v2))+80, uint32(t37))
-			store32(mem, uint64(uint32(v2))+76, uint32(i32(54582)))
+			store32(mem, uint64(uint32(v2))+76, uint32(i32(54579)))
 			t38 := int32(mem[uint32(v0+i32(9552))])
 			v1 = t38
-			store32(mem, uint64(uint32(v2))+84, uint32(i32(60411)))
+			store32(mem, uint64(uint32(v2))+84, uint32(i32(60449)))
 			t40 := v2
-			p39 := i32(62635)
+			p39 := i32(62673)
 			if v1 != 0 {
-				p39 = i32(60411)
+				p39 = i32(60449)
 			}
 			store32(mem, uint64(uint32(t40))+108, uint32(p39))
 			store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(112)))
@@ -79895,7 +79895,7 @@ func (m *Module) fn808(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(28257))
+		m._rlk_link_unexpected(v0, i32(28295))
 		mem = m.memory
 		goto l0
 	l4:
@@ -79945,17 +79945,17 @@ func (m *Module) _check_and_finish(v0 int32, v1, v2 int64) {
 		store32(mem, uint32(v3+i32(16)), uint32(v0+i32(10288)))
 		store64(mem, uint64(uint32(v3))+8, uint64(v1))
 		store32(mem, uint32(v3), uint32(v0+i32(10355)))
-		_ = m._snprintf(v3+i32(64), i32(160), i32(34477), v3)
+		_ = m._snprintf(v3+i32(64), i32(160), i32(34515), v3)
 		mem = m.memory
-		store32(mem, uint64(uint32(v3))+56, uint32(i32(62635)))
-		store32(mem, uint64(uint32(v3))+52, uint32(i32(60411)))
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(57375)))
+		store32(mem, uint64(uint32(v3))+56, uint32(i32(62673)))
+		store32(mem, uint64(uint32(v3))+52, uint32(i32(60449)))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(57372)))
 		store32(mem, uint64(uint32(v3))+44, uint32(v4))
 		store32(mem, uint64(uint32(v3))+40, uint32(v4))
-		store32(mem, uint64(uint32(v3))+36, uint32(i32(58563)))
-		t7 := int32(load32(mem, uint64(uint32(i32(79136)))+16))
+		store32(mem, uint64(uint32(v3))+36, uint32(i32(58601)))
+		t7 := int32(load32(mem, uint64(uint32(i32(79184)))+16))
 		store32(mem, uint64(uint32(v3))+32, uint32(t7))
-		store32(mem, uint64(uint32(v3))+28, uint32(i32(54582)))
+		store32(mem, uint64(uint32(v3))+28, uint32(i32(54579)))
 		store32(mem, uint64(uint32(v3))+60, uint32(v3+i32(64)))
 		m._rlk_link_ask(v0, i32(156), i32(9), v3+i32(28), i32(0))
 		goto l3
@@ -79977,7 +79977,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 		case 0:
 			goto l1
 		default:
-			m._rlk_link_unexpected(v0, i32(28294))
+			m._rlk_link_unexpected(v0, i32(28332))
 			return
 		case 3:
 			{
@@ -79996,11 +79996,11 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(56989))
+				t6 := m._rlk_wire_is_error(t5, i32(56986))
 				if t6 == 0 {
 					goto l5
 				}
-				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(37112), i32(0))
+				m._rlk_node_error_set(v0+i32(9068), i32(38), i32(37150), i32(0))
 				goto l1
 			}
 		l5:
@@ -80008,7 +80008,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			if t7 != i32(6) {
 				goto l1
 			}
-			m._rlk_server_error_about(v0, v0+i32(9068), i32(30386), i32(38), v1, i32(1))
+			m._rlk_server_error_about(v0, v0+i32(9068), i32(30424), i32(38), v1, i32(1))
 		}
 	}
 l1:
@@ -80026,9 +80026,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(60411)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(60449)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(54582)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(54579)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11240))
@@ -80049,17 +80049,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(62635)
+	p5 := i32(62673)
 	if t4 != 0 {
-		p5 = i32(60411)
+		p5 = i32(60449)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(62635)
+	p8 := i32(62673)
 	if t7 != 0 {
-		p8 = i32(60411)
+		p8 = i32(60449)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -80120,7 +80120,7 @@ l5:
 			p23 = i64(0)
 		}
 		store64(mem, uint64(uint32(t22))+24, uint64(p23))
-		_ = m._snprintf(v5+i32(80), i32(88), i32(27321), v5+i32(16))
+		_ = m._snprintf(v5+i32(80), i32(88), i32(27359), v5+i32(16))
 		mem = m.memory
 	}
 l6:
@@ -80130,7 +80130,7 @@ l6:
 			goto l7
 		}
 		store32(mem, uint32(v5), uint32(v0+i32(10288)))
-		_ = m._snprintf(v5+i32(176), i32(16), i32(33832), v5)
+		_ = m._snprintf(v5+i32(176), i32(16), i32(33870), v5)
 	}
 l7:
 	m._rlk_link_ask(v0, v1, v4+i32(9), v5+i32(32), i32(0))
@@ -80141,7 +80141,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(16)
 	m.___stack_pointer = v1
-	t1 := int32(load32(m.memory, uint64(uint32(i32(79136)))+64))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(79184)))+64))
 	t2 := m._rlk_mismatch_args(v0, v1+i32(4))
 	m._rlk_restart_guard_run_script(v0, i32(157), t1, v1+i32(4), t2)
 	m.___stack_pointer = v1 + i32(16)
@@ -80187,7 +80187,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 		l2:
 			m._rlk_server_error_note_right(v0, v1, i32(4))
 			mem = m.memory
-			v5 = i32(30422)
+			v5 = i32(30460)
 			{
 				t9 := int32(load32(mem, uint32(v0+i32(1676))))
 				if t9 != 0 {
@@ -80200,7 +80200,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					if t11 == 0 {
 						goto l4
 					}
-					m._rlk_server_error_about(v0, v0+i32(9068), i32(30375), i32(0), v1, i32(4))
+					m._rlk_server_error_about(v0, v0+i32(9068), i32(30413), i32(0), v1, i32(4))
 					mem = m.memory
 					t12 := int32(mem[uint32(v4+i32(59))])
 					if t12 != 0 {
@@ -80225,21 +80225,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9388)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(55021)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(55018)))
 					m._rlk_link_ask(v0, i32(153), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(52587)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(57375)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(53064)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(57375)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(52584)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(57372)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(53061)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(57372)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(52561)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(52558)))
 					m._rlk_link_ask(v0, i32(154), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(45973)
+				v5 = i32(46011)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -80252,7 +80252,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(46903)
+				v5 = i32(46941)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9068), v5, i32(0), v1, i32(4))
@@ -80274,7 +80274,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(79472)
+		p0 := i32(79520)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -80285,7 +80285,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(79536), i32(26))
+		t3 := m._memmem(t2, v2, i32(79584), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -80296,7 +80296,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(79504)
+		p5 := i32(79552)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -80502,9 +80502,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+64431))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+64469))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+64423))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+64461))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -80512,7 +80512,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(79563))
+			t4 := m._strstr(v1, i32(79611))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -80621,14 +80621,14 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			}
 		l6:
 			mem[uint32(v0+v1)] = byte(i32(0))
-			t21 := m._strcmp(v0, i32(41823))
+			t21 := m._strcmp(v0, i32(41861))
 			mem = m.memory
 			if t21 != 0 {
 				goto l3
 			}
-			t22 := int32(load32(mem, uint64(uint32(i32(0)))+29714))
+			t22 := int32(load32(mem, uint64(uint32(i32(0)))+29752))
 			store32(mem, uint32(v0+i32(8)), uint32(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+29706))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+29744))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l3
 		}
@@ -80638,7 +80638,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(79573))
+				t24 := m._strstr(v1, i32(79621))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -80654,7 +80654,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(79136) + v2<<4
+		v4 = i32(79184) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -80666,7 +80666,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 			goto l3
 		}
 		store32(mem, uint32(v3), uint32(v1))
-		_ = m._snprintf(v0, i32(128), i32(35408), v3)
+		_ = m._snprintf(v0, i32(128), i32(35446), v3)
 	}
 l3:
 	m.___stack_pointer = v3 + i32(16)
@@ -80700,7 +80700,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(73199))
+					t5 := m._strcspn(v4, i32(73237))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -80735,12 +80735,12 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(73408)
+		p13 := i32(73446)
 		if v3 != 0 {
-			p13 = i32(73199)
+			p13 = i32(73237)
 		}
 		store32(mem, uint32(t14), uint32(p13))
-		_ = m._snprintf(v0+v3, i32(128)-v3, i32(34404), v2)
+		_ = m._snprintf(v0+v3, i32(128)-v3, i32(34442), v2)
 	}
 l0:
 	m.___stack_pointer = v2 + i32(16)
@@ -80753,7 +80753,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(47508))
+		t1 := m._rlk_reply_says(v0, i32(47546))
 		v1 = t1
 	}
 l0:
@@ -80763,15 +80763,15 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(47504), i32(19))
+		t0 := m._strncmp(v0, i32(47542), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strncmp(v0, i32(44830), i32(35))
+		t1 := m._strncmp(v0, i32(44868), i32(35))
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(72192))
+		t2 := m._rlk_reply_denies(v0, i32(72230))
 		v1 = t2
 	}
 l0:
@@ -80833,7 +80833,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(73041), i32(6))
+		t1 := m._strncmp(v2, i32(73079), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -80844,7 +80844,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(57895))
+		t3 := m._strspn(v2, i32(57892))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -80858,7 +80858,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(57754))
+		t6 := m._strspn(v2, i32(57751))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -80868,7 +80868,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(57895))
+		t9 := m._strspn(v5+i32(1), i32(57892))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -80903,18 +80903,18 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(73408)
+		p15 := i32(73446)
 		if v0 != 0 {
-			p15 = i32(50895)
+			p15 = i32(50892)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(73408)
+		p17 := i32(73446)
 		if v0 != 0 {
-			p17 = i32(50908)
+			p17 = i32(50905)
 		}
 		store32(mem, uint32(t18), uint32(p17))
-		t19 := m._snprintf(v4+i32(32), i32(192), i32(34348), v4)
+		t19 := m._snprintf(v4+i32(32), i32(192), i32(34386), v4)
 		mem = m.memory
 		if t19 > i32(191) {
 			goto l0
@@ -80982,7 +80982,7 @@ func (m *Module) fn824(v0, v1, v2, v3, v4 int32) {
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(73408)
+	p2 := i32(73446)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -80995,7 +80995,7 @@ func (m *Module) fn824(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(73408)
+	p7 := i32(73446)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -81026,7 +81026,7 @@ func (m *Module) fn824(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(79504), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(79552), i32(0))
 	}
 l0:
 	{
@@ -81035,7 +81035,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(73087), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(73125), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -81052,29 +81052,29 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(56876))
+			t20 := m._rlk_wire_is_error(v6, i32(56873))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(54587))
+			t21 := m._rlk_wire_is_error(v6, i32(54584))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(53210))
+			t22 := m._rlk_wire_is_error(v6, i32(53207))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(53187))
+			t23 := m._rlk_wire_is_error(v6, i32(53184))
 			if t23 != 0 {
 				goto l5
 			}
-			t24 := m._rlk_reply_says(v6, i32(26652))
+			t24 := m._rlk_reply_says(v6, i32(26690))
 			if t24 == 0 {
 				goto l4
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(73139), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(73177), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -81089,10 +81089,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(46779), i32(0))
+			_ = m._snprintf(v9, v2, i32(46817), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(46298), i32(0))
+			_ = m._snprintf(v9, v2, i32(46336), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -81119,21 +81119,21 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(73041), i32(6))
+				t38 := m._strncmp(v6, i32(73079), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(56876)
+				v7 = i32(56873)
 				goto l12
 			}
 		l11:
-			v7 = i32(26638)
-			t39 := m._rlk_reply_says(v6, i32(26652))
+			v7 = i32(26676)
+			t39 := m._rlk_reply_says(v6, i32(26690))
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(52533)
-			t40 := m._rlk_reply_says(v6, i32(28319))
+			v7 = i32(52530)
+			t40 := m._rlk_reply_says(v6, i32(28357))
 			if t40 == 0 {
 				goto l13
 			}
@@ -81155,10 +81155,10 @@ l10:
 					goto l14
 				}
 				store32(m.memory, uint64(uint32(v5))+72, uint32(v8))
-				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(7786)))
+				store32(m.memory, uint64(uint32(v5))+68, uint32(i32(7824)))
 				store32(m.memory, uint64(uint32(v5))+64, uint32(v7))
 				v7 = i32(50)
-				t45 := m._snprintf(v5+i32(224), i32(384), i32(34851), v5+i32(64))
+				t45 := m._snprintf(v5+i32(224), i32(384), i32(34889), v5+i32(64))
 				v8 = t45
 				goto l15
 			}
@@ -81176,12 +81176,12 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(79600), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(79648), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
 			v7 = i32(49)
-			t49 := m._snprintf(v5+i32(224), i32(384), i32(34786), v5+i32(48))
+			t49 := m._snprintf(v5+i32(224), i32(384), i32(34824), v5+i32(48))
 			v8 = t49
 		}
 	l15:
@@ -81204,21 +81204,21 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(73041), i32(6))
+				t50 := m._strncmp(v6, i32(73079), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v1 = i32(56876)
+				v1 = i32(56873)
 				goto l19
 			}
 		l18:
-			v1 = i32(26638)
-			t51 := m._rlk_reply_says(v6, i32(26652))
+			v1 = i32(26676)
+			t51 := m._rlk_reply_says(v6, i32(26690))
 			if t51 != 0 {
 				goto l19
 			}
-			v1 = i32(52533)
-			t52 := m._rlk_reply_says(v6, i32(28319))
+			v1 = i32(52530)
+			t52 := m._rlk_reply_says(v6, i32(28357))
 			if t52 == 0 {
 				goto l20
 			}
@@ -81235,12 +81235,12 @@ l17:
 		}
 		store32(m.memory, uint64(uint32(v5))+36, uint32(v0+i32(1404)))
 		t56 := v5
-		p55 := i32(32102)
+		p55 := i32(32140)
 		if v6 == i32(1) {
-			p55 = i32(30605)
+			p55 = i32(30643)
 		}
 		store32(m.memory, uint64(uint32(t56))+32, uint32(p55))
-		_ = m._snprintf(v5+i32(224), i32(304), i32(34633), v5+i32(32))
+		_ = m._snprintf(v5+i32(224), i32(304), i32(34671), v5+i32(32))
 		{
 			if v8 != 0 {
 				goto l21
@@ -81252,17 +81252,17 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v1))
 			t61 := v5
-			p60 := i32(46917)
+			p60 := i32(46955)
 			if v7 == i32(50) {
-				p60 = i32(41831)
+				p60 = i32(41869)
 			}
 			store32(m.memory, uint64(uint32(t61))+20, uint32(p60))
-			_ = m._snprintf(v5+i32(688), i32(192), i32(35114), v5+i32(16))
+			_ = m._snprintf(v5+i32(688), i32(192), i32(35152), v5+i32(16))
 			goto l22
 		}
 	l21:
 		store32(m.memory, uint32(v5), uint32(v9))
-		_ = m._snprintf(v5+i32(688), i32(192), i32(35408), v5)
+		_ = m._snprintf(v5+i32(688), i32(192), i32(35446), v5)
 	l22:
 		t64 := m._strlen(v5 + i32(688))
 		t65 := m._strlen(v5 + i32(224))
@@ -81282,7 +81282,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(73108), v6)
+	m._rlk_node_error_set(v1, v3, i32(73146), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -81371,28 +81371,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+46809))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+46847))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+46803))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+46841))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+46795))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+46833))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+46787))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+46825))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+46779))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+46817))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+46329))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+46367))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+46322))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+46360))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+46314))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+46352))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+46306))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+46344))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+46298))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+46336))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -81419,7 +81419,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(73408)
+	p3 := i32(73446)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -81431,19 +81431,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(50972))
+		t0 := m._rlk_wire_is_error(v0, i32(50969))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(54971))
+		t1 := m._rlk_wire_is_error(v0, i32(54968))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(53199))
+		t2 := m._rlk_wire_is_error(v0, i32(53196))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(50994))
+		t3 := m._rlk_wire_is_error(v0, i32(50991))
 		v1 = t3
 	}
 l0:
@@ -81453,7 +81453,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	v0 = v0 + i32(10088)
 	t0 := int32(m.memory[uint32(v0)])
 	if t0 != 0 {
-		t1 := m._strcmp(v0, i32(37906))
+		t1 := m._strcmp(v0, i32(37944))
 		var p2 int32
 		if t1 != i32(0) {
 			p2 = 1
@@ -81463,7 +81463,7 @@ func (m *Module) _rlk_server_info_is_no_master(v0 int32) int32 {
 	return i32(0)
 }
 func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(40497))
+	t0 := m._strcmp(v0+i32(10152), i32(40535))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -81471,7 +81471,7 @@ func (m *Module) _rlk_server_info_is_sentinel(v0 int32) int32 {
 	return p1
 }
 func (m *Module) _rlk_server_info_is_cluster(v0 int32) int32 {
-	t0 := m._strcmp(v0+i32(10152), i32(37817))
+	t0 := m._strcmp(v0+i32(10152), i32(37855))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -81493,11 +81493,11 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10353))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(48358), v0+i32(10355))
+		_ = m._info_field(t2, i32(48396), v0+i32(10355))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._info_field(t4, i32(33675), v2)
+			t5 := m._info_field(t4, i32(33713), v2)
 			mem = m.memory
 			if t5 == 0 {
 				goto l1
@@ -81511,18 +81511,18 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l1:
 		{
 			t7 := int32(load32(mem, uint64(uint32(v1))+28))
-			t8 := m._info_field(t7, i32(39761), v2)
+			t8 := m._info_field(t7, i32(39799), v2)
 			mem = m.memory
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(49927), i32(0))
+			m._rlk_node_error_set(v0+i32(9068), i32(34), i32(49924), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(45011), v2)
+			t10 := m._info_field(t9, i32(45049), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -81535,12 +81535,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l3:
 		{
 			t12 := int32(load32(mem, uint64(uint32(v1))+28))
-			t13 := m._info_field(t12, i32(29562), v2)
+			t13 := m._info_field(t12, i32(29600), v2)
 			mem = m.memory
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(58651), i32(3))
+			t14 := m._memcmp(v2, i32(58689), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10283)
 			var p16 int32
@@ -81552,7 +81552,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 	l4:
 		{
 			t17 := int32(load32(mem, uint64(uint32(v1))+28))
-			t18 := m._info_field(t17, i32(32125), v2)
+			t18 := m._info_field(t17, i32(32163), v2)
 			mem = m.memory
 			if t18 == 0 {
 				goto l5
@@ -81567,13 +81567,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(48285), v0+i32(10288))
+		_ = m._info_field(t22, i32(48323), v0+i32(10288))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(49970), v2+i32(64))
+				t25 := m._info_field(v4, i32(49967), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -81583,12 +81583,12 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(58651), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(58689), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
 			}
-			t27 := m._info_field(v4, i32(30612), v2+i32(64))
+			t27 := m._info_field(v4, i32(30650), v2+i32(64))
 			mem = m.memory
 			if t27 == 0 {
 				goto l7
@@ -81598,7 +81598,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(49046), v2+i32(64))
+			t29 := m._info_field(v4, i32(49084), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -81615,19 +81615,19 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10286)
-		t33 := m._info_field(v4, i32(53415), v2+i32(64))
+		t33 := m._info_field(v4, i32(53412), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10152)
-		_ = m._info_field(t35, i32(46247), v4)
+		_ = m._info_field(t35, i32(46285), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(46258), v4)
+		_ = m._info_field(t37, i32(46296), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t39, i32(26666), v0+i32(10216))
+		_ = m._info_field(t39, i32(26704), v0+i32(10216))
 		mem = m.memory
 		v4 = v0 + i32(10024)
 		t41 := int32(mem[uint32(v4)])
@@ -81635,14 +81635,14 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			goto l0
 		}
 		t42 := int32(load32(mem, uint64(uint32(v1))+28))
-		t43 := m._info_field(t42, i32(39776), v4)
+		t43 := m._info_field(t42, i32(39814), v4)
 		mem = m.memory
 		if t43 == 0 {
 			goto l0
 		}
-		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32106))
+		t44 := int32(load16(mem, uint64(uint32(i32(0)))+32144))
 		store16(mem, uint32(v0+i32(9964)), uint16(t44))
-		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32102))
+		t45 := int32(load32(mem, uint64(uint32(i32(0)))+32140))
 		store32(mem, uint64(uint32(v0))+9960, uint32(t45))
 	}
 l0:
@@ -81673,11 +81673,11 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(73403))
+			t4 := m._strcspn(v0, i32(73441))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
-			_ = m._snprintf(v2, i32(64), i32(33879), v3)
+			_ = m._snprintf(v2, i32(64), i32(33917), v3)
 			goto l0
 		}
 	l1:
@@ -81706,7 +81706,7 @@ func (m *Module) _note_role(v0, v1, v2 int32) {
 		if t1 == 0 {
 			goto l1
 		}
-		t2 := m._strcmp(v4, i32(37906))
+		t2 := m._strcmp(v4, i32(37944))
 		if t2 != 0 {
 			goto l0
 		}
@@ -81716,23 +81716,23 @@ l1:
 	default:
 		goto l5
 	case 1:
-		t3 := m._memcmp(i32(37906), v1, i32(6))
+		t3 := m._memcmp(i32(37944), v1, i32(6))
 		if t3 != 0 {
 			goto l5
 		}
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+37909))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+37947))
 		store32(m.memory, uint32(v4+i32(3)), uint32(t4))
-		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+37906))
+		t5 := int32(load32(m.memory, uint64(uint32(i32(0)))+37944))
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(50432), v1, v2)
+		t6 := m._memcmp(i32(50429), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
 		goto l6
 	case 0:
-		t7 := m._memcmp(i32(42006), v1, v2)
+		t7 := m._memcmp(i32(42044), v1, v2)
 		if t7 == 0 {
 			goto l6
 		}
@@ -81740,11 +81740,11 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(72103), v3)
+	m._rlk_node_error_set(v0+i32(9068), i32(32), i32(72141), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10088, uint64(i64(27412377182954866)))
-	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(37886), i32(0))
+	m._rlk_node_error_set(v0+i32(9068), i32(30), i32(37924), i32(0))
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
@@ -81788,13 +81788,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			{
 				t9 := int32(load32(mem, uint64(uint32(v4))+28))
 				v4 = t9
-				t10 := m._strcmp(v4, i32(26395))
+				t10 := m._strcmp(v4, i32(26433))
 				mem = m.memory
 				if t10 != 0 {
 					goto l2
 				}
 				t11 := int32(load32(mem, uint64(uint32(v5))+28))
-				t12 := m._strcmp(t11, i32(32114))
+				t12 := m._strcmp(t11, i32(32152))
 				mem = m.memory
 				t13 := v0
 				var p14 int32
@@ -81806,13 +81806,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(49915))
+				t15 := m._strcmp(v4, i32(49912))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
 				}
 				t16 := int32(load32(mem, uint64(uint32(v5))+28))
-				t17 := m._strcmp(t16, i32(30265))
+				t17 := m._strcmp(t16, i32(30303))
 				mem = m.memory
 				t18 := v0
 				var p19 int32
@@ -81824,13 +81824,13 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l3:
 			{
-				t20 := m._strcmp(v4, i32(42440))
+				t20 := m._strcmp(v4, i32(42478))
 				mem = m.memory
 				if t20 != 0 {
 					goto l4
 				}
 				t21 := int32(load32(mem, uint64(uint32(v5))+28))
-				t22 := m._strcmp(t21, i32(39045))
+				t22 := m._strcmp(t21, i32(39083))
 				mem = m.memory
 				t23 := v0
 				var p24 int32
@@ -81841,7 +81841,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(45155))
+			t25 := m._strcmp(v4, i32(45193))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -81904,46 +81904,46 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				{
 					t8 := int32(load32(mem, uint64(uint32(v10))+28))
 					v10 = t8
-					t9 := m._strcmp(v10, i32(37682))
+					t9 := m._strcmp(v10, i32(37720))
 					mem = m.memory
 					if t9 != 0 {
 						goto l2
 					}
 					t10 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint32(v2), uint64(t10))
-					_ = m._snprintf(v3, i32(64), i32(33879), v2)
+					_ = m._snprintf(v3, i32(64), i32(33917), v2)
 					mem = m.memory
 					goto l1
 				}
 			l2:
 				{
-					t12 := m._strcmp(v10, i32(39782))
+					t12 := m._strcmp(v10, i32(39820))
 					mem = m.memory
 					if t12 != 0 {
 						goto l3
 					}
 					t13 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+16, uint64(t13))
-					_ = m._snprintf(v4, i32(64), i32(33879), v2+i32(16))
+					_ = m._snprintf(v4, i32(64), i32(33917), v2+i32(16))
 					mem = m.memory
 					goto l1
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(46332))
+					t15 := m._strcmp(v10, i32(46370))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
 					}
 					t16 := int64(load64(mem, uint64(uint32(v9))+24))
 					store64(mem, uint64(uint32(v2))+32, uint64(t16))
-					_ = m._snprintf(v5, i32(64), i32(33879), v2+i32(32))
+					_ = m._snprintf(v5, i32(64), i32(33917), v2+i32(32))
 					mem = m.memory
 					goto l1
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(45011))
+					t18 := m._strcmp(v10, i32(45049))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -81955,12 +81955,12 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 					goto l1
 				}
 			l5:
-				t21 := m._strcmp(v10, i32(39761))
+				t21 := m._strcmp(v10, i32(39799))
 				mem = m.memory
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(49927), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(49924), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -82088,9 +82088,9 @@ l2:
 }
 func (m *Module) _rlk_server_info_unnoticed(v0 int32) int32 {
 	t0 := int32(m.memory[uint32(v0+i32(10354))])
-	p1 := i32(31297)
+	p1 := i32(31335)
 	if t0 != 0 {
-		p1 = i32(31310)
+		p1 = i32(31348)
 	}
 	return p1
 }
@@ -82102,12 +82102,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(53127)
+		v1 = i32(53124)
 		t1 := int32(m.memory[uint32(v0+i32(10353))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(53172)
+		v1 = i32(53169)
 		t2 := int32(m.memory[uint64(uint32(v0))+10784])
 		if t2 == 0 {
 			goto l0
@@ -82116,18 +82116,18 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 	l2:
 		{
 			{
-				t3 := m._strcspn(v0, i32(16991))
+				t3 := m._strcspn(v0, i32(17029))
 				if t3 != i32(5) {
 					goto l1
 				}
-				t4 := m._memcmp(v0, i32(0x9888), i32(5))
+				t4 := m._memcmp(v0, i32(39086), i32(5))
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(53149)
+				return i32(53146)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(73199))
+			t5 := m._strcspn(v0, i32(73237))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -82159,18 +82159,18 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t2 := m._strcspn(v0, i32(16991))
+				t2 := m._strcspn(v0, i32(17029))
 				if t2 != i32(5) {
 					goto l1
 				}
-				t3 := m._memcmp(v0, i32(0x9888), i32(5))
+				t3 := m._memcmp(v0, i32(39086), i32(5))
 				if t3 != 0 {
 					goto l1
 				}
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(73199))
+			t4 := m._strcspn(v0, i32(73237))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -82217,18 +82217,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(8996))))
 		if t1 == 0 {
-			m.___assert_fail(i32(62551), i32(50239), i32(314), i32(39913))
+			m.___assert_fail(i32(62589), i32(50236), i32(314), i32(39951))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7440)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(54479), i32(50239), i32(315), i32(39913))
+			m.___assert_fail(i32(54476), i32(50236), i32(315), i32(39951))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7755))])
 		if t3 != 0 {
-			m.___assert_fail(i32(49078), i32(50239), i32(316), i32(39913))
+			m.___assert_fail(i32(49116), i32(50236), i32(316), i32(39951))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -82236,7 +82236,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		v3 = t5
 		mem[uint32(v0+i32(7754))] = byte(i32(0))
 		store32(mem, uint64(uint32(v1))+48, uint32(v3+i32(312)))
-		_ = m._snprintf(v0+i32(7728), i32(26), i32(34579), v1+i32(48))
+		_ = m._snprintf(v0+i32(7728), i32(26), i32(34617), v1+i32(48))
 		mem = m.memory
 		t7 := v3 + i32(96)
 		v4 = v0 + i32(7696)
@@ -82270,7 +82270,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		t20 := int64(load64(mem, uint64(uint32(v1))+64))
 		store64(mem, uint32(v1), uint64(t20))
 		{
-			t21 := m._rlk_dial(v1, i32(79624), v0+i32(7444), v0+i32(7760))
+			t21 := m._rlk_dial(v1, i32(79672), v0+i32(7444), v0+i32(7760))
 			mem = m.memory
 			v3 = t21
 			if v3 != 0 {
@@ -82345,7 +82345,7 @@ func (m *Module) fn846(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v5 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v5, i32(35408), v2)
+			m._rlk_node_error_set(v3+i32(320), v5, i32(35446), v2)
 			mem = m.memory
 		}
 	l1:
@@ -82408,7 +82408,7 @@ func (m *Module) fn847(v0, v1 int32) {
 			t12 := int32(load32(mem, uint64(uint32(v2))+104))
 			v1 = t12
 			store32(mem, uint32(v2), uint32(v0))
-			m._rlk_node_error_set(v3+i32(320), v1, i32(35408), v2)
+			m._rlk_node_error_set(v3+i32(320), v1, i32(35446), v2)
 			mem = m.memory
 		}
 	l2:
@@ -82460,7 +82460,7 @@ func (m *Module) fn848(v0 int32) {
 				t9 := int32(load32(mem, uint64(uint32(v1))+56))
 				v4 = t9
 				store32(mem, uint64(uint32(v1))+32, uint32(v2))
-				m._rlk_node_error_set(v0+i32(320), v4, i32(35408), v1+i32(32))
+				m._rlk_node_error_set(v0+i32(320), v4, i32(35446), v1+i32(32))
 				mem = m.memory
 			}
 		l2:
@@ -82524,11 +82524,11 @@ func (m *Module) fn848(v0 int32) {
 				if t24 != 0 {
 					goto l7
 				}
-				if v0+i32(324) == i32(41716) {
+				if v0+i32(324) == i32(41754) {
 					goto l8
 				}
-				store32(mem, uint64(uint32(v1))+16, uint32(i32(41716)))
-				m._rlk_node_error_set(v0+i32(320), i32(1), i32(35408), v1+i32(16))
+				store32(mem, uint64(uint32(v1))+16, uint32(i32(41754)))
+				m._rlk_node_error_set(v0+i32(320), i32(1), i32(35446), v1+i32(16))
 				mem = m.memory
 			l8:
 				store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -82542,7 +82542,7 @@ func (m *Module) fn848(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(56533)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(56530)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(288)))
 		t27 := int32(mem[uint64(uint32(v0))+315])
 		if t27 != 0 {
@@ -82573,11 +82573,11 @@ func (m *Module) fn848(v0 int32) {
 			if t34 != 0 {
 				goto l10
 			}
-			if v0+i32(324) == i32(41716) {
+			if v0+i32(324) == i32(41754) {
 				goto l11
 			}
-			store32(mem, uint32(v1), uint32(i32(41716)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(35408), v1)
+			store32(mem, uint32(v1), uint32(i32(41754)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(35446), v1)
 			mem = m.memory
 		l11:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -82652,16 +82652,16 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(324)
-				p12 := i32(53080)
+				p12 := i32(53077)
 				if v1 != 0 {
-					p12 = i32(54609)
+					p12 = i32(54606)
 				}
 				v1 = p12
 				if t13 == v1 {
 					goto l2
 				}
 				store32(mem, uint32(v3), uint32(v1))
-				m._rlk_node_error_set(v0+i32(320), i32(10), i32(35408), v3)
+				m._rlk_node_error_set(v0+i32(320), i32(10), i32(35446), v3)
 				mem = m.memory
 			}
 		l2:
@@ -82713,7 +82713,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(53425), i32(6))
+							t7 := m._strncmp(v0, i32(53422), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -82722,7 +82722,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._rlk_reply_says(v0, i32(47508))
+						t8 := m._rlk_reply_says(v0, i32(47546))
 						mem = m.memory
 						v0 = t8
 					}
@@ -82759,7 +82759,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m._memcmp(t17, i32(46596), i32(9))
+					t18 := m._memcmp(t17, i32(46634), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -82801,11 +82801,11 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(324) == i32(56513) {
+			if v0+i32(324) == i32(56510) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(56513)))
-			m._rlk_node_error_set(v0+i32(320), i32(10), i32(35408), v3)
+			store32(mem, uint32(v3), uint32(i32(56510)))
+			m._rlk_node_error_set(v0+i32(320), i32(10), i32(35446), v3)
 			mem = m.memory
 		l7:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -82890,7 +82890,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(46138), i32(7))
+				t14 := m._memcmp(t13, i32(46176), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -82909,11 +82909,11 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				}
 			}
 		l2:
-			if v0+i32(324) == i32(28030) {
+			if v0+i32(324) == i32(28068) {
 				goto l4
 			}
-			store32(mem, uint32(v3), uint32(i32(28030)))
-			m._rlk_node_error_set(v0+i32(320), i32(1), i32(35408), v3)
+			store32(mem, uint32(v3), uint32(i32(28068)))
+			m._rlk_node_error_set(v0+i32(320), i32(1), i32(35446), v3)
 			mem = m.memory
 		l4:
 			store16(mem, uint64(uint32(v0))+315, uint16(i32(1)))
@@ -82987,65 +82987,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t34 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t35 := m._memchr(i32(79648), t34, i32(16))
+		t35 := m._memchr(i32(79696), t34, i32(16))
 		mem = m.memory
 		v6 = t35
 		if v6 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t37 := m._memchr(i32(79648), t36, i32(16))
+		t37 := m._memchr(i32(79696), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t39 := m._memchr(i32(79648), t38, i32(16))
+		t39 := m._memchr(i32(79696), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t41 := m._memchr(i32(79648), t40, i32(16))
+		t41 := m._memchr(i32(79696), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t43 := m._memchr(i32(79648), t42, i32(16))
+		t43 := m._memchr(i32(79696), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t45 := m._memchr(i32(79648), t44, i32(16))
+		t45 := m._memchr(i32(79696), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t47 := m._memchr(i32(79648), t46, i32(16))
+		t47 := m._memchr(i32(79696), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
 		t48 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t49 := m._memchr(i32(79648), t48, i32(16))
+		t49 := m._memchr(i32(79696), t48, i32(16))
 		mem = m.memory
 		v14 = t49
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(79648)+(v12-i32(79648)+(v11-i32(79648)+(v10-i32(79648)+(v9-i32(79648)+(v8-i32(79648)+(v6-i32(79648))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(79648)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(79696)+(v12-i32(79696)+(v11-i32(79696)+(v10-i32(79696)+(v9-i32(79696)+(v8-i32(79696)+(v6-i32(79696))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(79696)+v14))
 		v6 = v1 + v7
 		t50 := int32(int8(mem[uint32(v6+i32(9))]))
-		t51 := m._memchr(i32(79648), t50, i32(16))
+		t51 := m._memchr(i32(79696), t50, i32(16))
 		mem = m.memory
 		v8 = t51
 		if v8 == 0 {
@@ -83059,7 +83059,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t52 := v3
-			v7 = v7<<4 + (v8 - i32(79648))
+			v7 = v7<<4 + (v8 - i32(79696))
 			store32(mem, uint64(uint32(t52))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -83068,7 +83068,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t53 := int32(int8(mem[uint32(v8)]))
-			t54 := m._memchr(i32(79648), t53, i32(16))
+			t54 := m._memchr(i32(79696), t53, i32(16))
 			mem = m.memory
 			v8 = t54
 			if v8 != 0 {
@@ -83093,7 +83093,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t56 := m._memchr(i32(79648), t55, i32(10))
+			t56 := m._memchr(i32(79696), t55, i32(10))
 			mem = m.memory
 			v5 = t56
 			if v5 == 0 {
@@ -83106,7 +83106,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t57 := v3
-				v4 = v4*i32(10) + (v5 - i32(79648))
+				v4 = v4*i32(10) + (v5 - i32(79696))
 				store32(mem, uint64(uint32(t57))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -83115,7 +83115,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t58 := int32(int8(mem[uint32(v5)]))
-				t59 := m._memchr(i32(79648), t58, i32(10))
+				t59 := m._memchr(i32(79696), t58, i32(10))
 				mem = m.memory
 				v5 = t59
 				if v5 != 0 {
@@ -83207,7 +83207,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(50601))
+		t3 := m._strspn(v0, i32(50598))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -83246,7 +83246,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(32029), i32(19))
+					t7 := m._memcmp(t6, i32(32067), i32(19))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -83290,7 +83290,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												goto l9
 											}
 											t17 := int32(load32(mem, uint64(uint32(v3))+28))
-											t18 := m._memcmp(t17, i32(41439), i32(12))
+											t18 := m._memcmp(t17, i32(41477), i32(12))
 											mem = m.memory
 											if t18 != 0 {
 												goto l9
@@ -83389,8 +83389,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v3 = i32(0)
-		v2 = i32(73408)
-		v4 = i32(73408)
+		v2 = i32(73446)
+		v4 = i32(73446)
 		v5 = i32(0)
 		{
 			t2 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -83427,7 +83427,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v6), uint32(v4), uint32(v5))
 			mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-			t11 := m._strspn(v6, i32(72534))
+			t11 := m._strspn(v6, i32(72572))
 			mem = m.memory
 			if t11 != v5 {
 				goto l3
@@ -83559,10 +83559,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v14 = i32(0)
-					v15 = i32(73408)
+					v15 = i32(73446)
 				l5:
 					v16 = i32(0)
-					v17 = i32(73408)
+					v17 = i32(73446)
 					{
 						if v11 != 0 {
 							goto l7
@@ -83612,7 +83612,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v15), uint32(v14))
 					mem[uint32(v3+v14+i32(44))] = byte(i32(0))
-					t29 := m._strspn(v6, i32(72534))
+					t29 := m._strspn(v6, i32(72572))
 					mem = m.memory
 					if t29 != v14 {
 						goto l2
@@ -83673,7 +83673,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								goto l14
 							}
 							t37 := int32(load32(mem, uint64(uint32(v13))+28))
-							t38 := m._memcmp(t37, i32(48279), i32(5))
+							t38 := m._memcmp(t37, i32(48317), i32(5))
 							mem = m.memory
 							if t38 != 0 {
 								goto l14
@@ -83692,7 +83692,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							t42 := int32(load32(mem, uint64(uint32(v4))+28))
 							memory_copy(mem, uint32(v3), uint32(t42), uint32(v12))
 							mem[uint32(v3+v12)] = byte(i32(0))
-							t43 := m._strspn(v3, i32(50601))
+							t43 := m._strspn(v3, i32(50598))
 							mem = m.memory
 							if t43 != v12 {
 								goto l13
@@ -83739,7 +83739,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l16
 						}
 						t51 := int32(load32(mem, uint64(uint32(v13))+28))
-						t52 := m._memcmp(t51, i32(32108), i32(5))
+						t52 := m._memcmp(t51, i32(32146), i32(5))
 						mem = m.memory
 						if t52 != 0 {
 							goto l16
@@ -83771,7 +83771,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 								if v10 != i32(6) {
 									goto l17
 								}
-								t59 := m._memcmp(v4, i32(39134), i32(6))
+								t59 := m._memcmp(v4, i32(39172), i32(6))
 								mem = m.memory
 								if t59 != 0 {
 									goto l17
@@ -84021,7 +84021,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v11), uint32(v15))
 				mem[uint32(v4+i32(8)+v15)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(50601))
+				t53 := m._strspn(v4+i32(8), i32(50598))
 				mem = m.memory
 				if t53 != v15 {
 					goto l2
@@ -84110,7 +84110,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(45772), i32(9))
+							t67 := m._memcmp(v3, i32(45810), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -84146,7 +84146,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v15 != i32(6) {
 								goto l9
 							}
-							t73 := m._memcmp(v3, i32(41886), i32(6))
+							t73 := m._memcmp(v3, i32(41924), i32(6))
 							mem = m.memory
 							if t73 != 0 {
 								goto l9
@@ -84275,7 +84275,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v17), uint32(v14))
 						mem[uint32(v4+i32(8)+v14+i32(44))] = byte(i32(0))
-						t99 := m._strspn(v10, i32(72534))
+						t99 := m._strspn(v10, i32(72572))
 						mem = m.memory
 						v15 = t99
 						if v11 == 0 {
@@ -84367,7 +84367,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v11 != i32(6) {
 								goto l21
 							}
-							t111 := m._memcmp(v20, i32(38686), i32(6))
+							t111 := m._memcmp(v20, i32(38724), i32(6))
 							mem = m.memory
 							if t111 != 0 {
 								goto l21
@@ -84627,7 +84627,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(64361)
+		v1 = i32(64399)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -84717,12 +84717,12 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					v1 = t6
 					store32(mem, uint64(uint32(v2))+20, uint32(v4))
 					t8 := v2
-					p7 := i32(27826)
+					p7 := i32(27864)
 					if v1 != 0 {
 						p7 = v3
 					}
 					store32(mem, uint64(uint32(t8))+16, uint32(p7))
-					m._rlk_node_error_set(v0, i32(14), i32(34661), v2+i32(16))
+					m._rlk_node_error_set(v0, i32(14), i32(34699), v2+i32(16))
 					mem = m.memory
 					goto l5
 				}
@@ -84731,23 +84731,23 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(52613)
+				p4 := i32(52610)
 				if v1 != 0 {
-					p4 = i32(53069)
+					p4 = i32(53066)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
-				m._rlk_node_error_set(v0, i32(14), i32(34488), v2+i32(32))
+				m._rlk_node_error_set(v0, i32(14), i32(34526), v2+i32(32))
 				mem = m.memory
 				goto l5
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(64734), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(64772), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
 			store32(mem, uint64(uint32(v2))+48, uint32(v3))
-			m._rlk_node_error_set(v0, i32(1), i32(35225), v2+i32(48))
+			m._rlk_node_error_set(v0, i32(1), i32(35263), v2+i32(48))
 			mem = m.memory
 			goto l5
 		default:
@@ -84757,7 +84757,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					switch v4 + i32(-296) {
 					case 0:
 						v1 = i32(1)
-						v5 = i32(28631)
+						v5 = i32(28669)
 						goto l13
 					case 1, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 73, 74, 75:
 						goto l8
@@ -84771,7 +84771,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 						goto l7
 					default:
 						v1 = i32(11)
-						v5 = i32(28104)
+						v5 = i32(28142)
 						switch v4 + i32(-2) {
 						case 0:
 							goto l13
@@ -84801,7 +84801,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 					goto l11
 				default:
 					v1 = i32(11)
-					v5 = i32(28104)
+					v5 = i32(28142)
 					switch v4 + i32(-2) {
 					case 0:
 						goto l13
@@ -84820,38 +84820,38 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		l10:
 			v1 = i32(12)
-			v5 = i32(37005)
+			v5 = i32(37043)
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(49019)
+			v5 = i32(49057)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(48841)
+			v5 = i32(48879)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(48299)
+			v5 = i32(48337)
 			goto l13
 		l7:
 			v1 = i32(13)
-			v5 = i32(42543)
+			v5 = i32(42581)
 			goto l13
 		l9:
 			v1 = i32(13)
-			v5 = i32(42493)
+			v5 = i32(42531)
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(53997)
+			v5 = i32(53994)
 			goto l13
 		l8:
 			v1 = i32(1)
 			v5 = v3
 		l13:
 			store32(mem, uint32(v2), uint32(v5))
-			m._rlk_node_error_set(v0, v1, i32(35408), v2)
+			m._rlk_node_error_set(v0, v1, i32(35446), v2)
 		}
 	}
 l5:
@@ -84868,14 +84868,14 @@ func (m *Module) _rlk_url_parse(v0, v1 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		v3 = i32(26421)
+		v3 = i32(26459)
 		t2 := m._is_list(v1)
 		if t2 != 0 {
 			goto l1
 		}
 	}
 l0:
-	v3 = i32(32234)
+	v3 = i32(32272)
 	{
 		t3 := int32(m.memory[uint32(v1)])
 		switch t3 + i32(-34) {
@@ -84883,7 +84883,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(63193), i32(8))
+				t4 := m._strncasecmp(v1, i32(63231), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -84895,7 +84895,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(62720), i32(9))
+				t5 := m._strncasecmp(v1, i32(62758), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -84906,7 +84906,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(62660), i32(9))
+				t6 := m._strncasecmp(v1, i32(62698), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -84915,7 +84915,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(62678), i32(10))
+				t7 := m._strncasecmp(v1, i32(62716), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -84924,7 +84924,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(62670), i32(7))
+				t8 := m._strncasecmp(v1, i32(62708), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -84937,7 +84937,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(63357), i32(17))
+					t9 := m._strncasecmp(v1, i32(63395), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -84946,7 +84946,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(63338), i32(18))
+					t10 := m._strncasecmp(v1, i32(63376), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -84955,7 +84955,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(63321), i32(16))
+					t11 := m._strncasecmp(v1, i32(63359), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -84963,8 +84963,8 @@ l0:
 					goto l10
 				}
 			l12:
-				v3 = i32(63220)
-				t12 := m._strncasecmp(v1, i32(63202), i32(17))
+				v3 = i32(63258)
+				t12 := m._strncasecmp(v1, i32(63240), i32(17))
 				if t12 != 0 {
 					goto l1
 				}
@@ -84975,11 +84975,11 @@ l0:
 		l4:
 			t13 := v0
 			v5 = v5 * i32(12)
-			t14 := int32(load32(m.memory, uint32(v5+i32(79688))))
+			t14 := int32(load32(m.memory, uint32(v5+i32(79736))))
 			store32(m.memory, uint64(uint32(t13))+1668, uint32(t14))
-			t15 := int32(load32(m.memory, uint32(v5+i32(79684))))
+			t15 := int32(load32(m.memory, uint32(v5+i32(79732))))
 			store32(m.memory, uint32(v0), uint32(t15))
-			t16 := int32(load32(m.memory, uint32(v5+i32(79680))))
+			t16 := int32(load32(m.memory, uint32(v5+i32(79728))))
 			t17 := m._strlen(t16)
 			t18 := v2
 			v5 = v1 + t17
@@ -84994,7 +84994,7 @@ l0:
 					goto l14
 				}
 			l13:
-				t20 := m._strcspn(v5, i32(72614))
+				t20 := m._strcspn(v5, i32(72652))
 				v4 = t20
 				{
 					{
@@ -85011,7 +85011,7 @@ l0:
 						}
 					}
 				l15:
-					v3 = i32(58320)
+					v3 = i32(58317)
 					t23 := m._strchr(v5+v4, i32(64))
 					if t23 != 0 {
 						goto l1
@@ -85045,7 +85045,7 @@ l0:
 		}
 	}
 l1:
-	v5 = i32(26421)
+	v5 = i32(26459)
 	{
 		t29 := m._is_list(v1)
 		if t29 != 0 {
@@ -85096,9 +85096,9 @@ l18:
 				goto l24
 			}
 			v3 = v0 + i32(264)
-			t36 := m._strspn(v3, i32(63373))
+			t36 := m._strspn(v3, i32(63411))
 			v1 = v3 + t36
-			t37 := m._strcspn(v1, i32(63373))
+			t37 := m._strcspn(v1, i32(63411))
 			v6 = t37
 			t38 := m._strchr(v1, i32(58))
 			v5 = t38
@@ -85147,7 +85147,7 @@ l18:
 					if t44 == i32(47) {
 						goto l27
 					}
-					t45 := m._strcspn(v1, i32(72912))
+					t45 := m._strcspn(v1, i32(72950))
 					if uint32(v1+t45) >= uint32(v5) {
 						goto l26
 					}
@@ -85186,19 +85186,19 @@ l18:
 			}
 		l28:
 			v7 = v1 - v3
-			v4 = i32(64446)
+			v4 = i32(64484)
 			if v5 != 0 {
 				goto l31
 			}
 		l30:
-			v4 = i32(73408)
+			v4 = i32(73446)
 			v5 = i32(0)
 		l31:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
 			store32(m.memory, uint64(uint32(v2))+4, uint32(v3))
 			store32(m.memory, uint32(v2), uint32(v7))
 			store32(m.memory, uint64(uint32(v2))+12, uint32(v1+v5))
-			_ = m._snprintf(v6, i32(272), i32(34350), v2)
+			_ = m._snprintf(v6, i32(272), i32(34388), v2)
 			t50 := int32(m.memory[uint32(v6)])
 			if t50 == 0 {
 				goto l32
@@ -85207,7 +85207,7 @@ l18:
 		l34:
 			{
 				v3 = v0 + v1
-				t51 := m._strncasecmp(v3+i32(1396), i32(79788), i32(9))
+				t51 := m._strncasecmp(v3+i32(1396), i32(79836), i32(9))
 				if t51 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -85218,7 +85218,7 @@ l18:
 					goto l23
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(64446), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(64484), i32(0))
 				goto l23
 			}
 		}
@@ -85245,8 +85245,8 @@ l23:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(57822))
-		t1 := m._strpbrk(v0+t0, i32(73394))
+		t0 := m._strcspn(v0, i32(57819))
+		t1 := m._strpbrk(v0+t0, i32(73432))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -85255,43 +85255,43 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(63193), i32(8))
+			t2 := m._strncasecmp(v0, i32(63231), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(62720), i32(9))
+			t3 := m._strncasecmp(v0, i32(62758), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(62660), i32(9))
+			t4 := m._strncasecmp(v0, i32(62698), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(62678), i32(10))
+			t5 := m._strncasecmp(v0, i32(62716), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(62670), i32(7))
+			t6 := m._strncasecmp(v0, i32(62708), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(63357), i32(17))
+			t7 := m._strncasecmp(v0, i32(63395), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(63338), i32(18))
+			t8 := m._strncasecmp(v0, i32(63376), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(63321), i32(16))
+			t9 := m._strncasecmp(v0, i32(63359), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(63202), i32(17))
+			t10 := m._strncasecmp(v0, i32(63240), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strpbrk(v0, i32(73394))
+			t11 := m._strpbrk(v0, i32(73432))
 			v0 = t11
 			if v0 != 0 {
 				goto l2
@@ -85325,7 +85325,7 @@ l0:
 	v4 = v3 - v1
 l1:
 	store32(mem, uint64(uint32(v2))+12, uint32(v4))
-	v5 = i32(29668)
+	v5 = i32(29706)
 	{
 		if uint32(v4) < uint32(i32(2)) {
 			goto l2
@@ -85336,7 +85336,7 @@ l1:
 		}
 		t4 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t4))
-		v5 = i32(43081)
+		v5 = i32(43119)
 		t5 := v2
 		v1 = v0 + i32(264)
 		t6 := m._rlk_url_decode(t5, v1, i32(104))
@@ -85347,7 +85347,7 @@ l1:
 		t7 := m._rlk_url_is_shown_safely(v1)
 		mem = m.memory
 		v1 = t7
-		p8 := i32(37977)
+		p8 := i32(38015)
 		if v1 != 0 {
 			p8 = i32(0)
 		}
@@ -85358,8 +85358,8 @@ l1:
 		if v3 == 0 {
 			goto l2
 		}
-		v5 = i32(37931)
-		t9 := m._strncmp(v3, i32(57684), i32(4))
+		v5 = i32(37969)
+		t9 := m._strncmp(v3, i32(57681), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -85385,30 +85385,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(72614))
+	t1 := m._strcspn(v1, i32(72652))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(72615))
+	t4 := m._strpbrk(v1, i32(72653))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(57702))
+			t5 := m._strcspn(v1, i32(57699))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(57698))
+			t7 := m._strcspn(v1, i32(57695))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(63193)
+			p9 := i32(63231)
 			if t8 == i32(1) {
-				p9 = i32(62720)
+				p9 = i32(62758)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -85422,38 +85422,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(56392)
+			v3 = i32(56389)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(0xc000)
-			t12 := m._strstr(v4, i32(57383))
+			v3 = i32(49190)
+			t12 := m._strstr(v4, i32(57380))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(57392))
+			t13 := m._strstr(v4, i32(57389))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(52952)
-			t14 := m._strstr(v4, i32(57684))
+			v3 = i32(52949)
+			t14 := m._strstr(v4, i32(57681))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(57689))
+			t15 := m._strstr(v4, i32(57686))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(51048)
-			t16 := m._strstr(v4, i32(57639))
+			v3 = i32(51045)
+			t16 := m._strstr(v4, i32(57636))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(57650))
-			p18 := i32(28771)
+			t17 := m._strstr(v4, i32(57647))
+			p18 := i32(28809)
 			if t17 != 0 {
-				p18 = i32(51048)
+				p18 = i32(51045)
 			}
 			v3 = p18
 			goto l1
@@ -85482,7 +85482,7 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 		t25 := int64(load64(m.memory, uint64(uint32(v2))+24))
 		store64(m.memory, uint32(v2), uint64(t25))
 		t26 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p27 := i32(38664)
+		p27 := i32(38702)
 		if t26 != 0 {
 			p27 = i32(0)
 		}
@@ -85566,16 +85566,16 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
 	{
-		t0 := m._strcasecmp(v0, i32(27720))
+		t0 := m._strcasecmp(v0, i32(27758))
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(58565))
+		t1 := m._strcmp(v0, i32(58603))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(64312), i32(4))
+			t2 := m._strncmp(v0, i32(64350), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -85583,7 +85583,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(57895))
+			t3 := m._strspn(v0, i32(57892))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -85607,7 +85607,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(58070), i32(3))
+			t5 := m._strncmp(v0, i32(58067), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -85624,7 +85624,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(57895))
+			t7 := m._strspn(v2, i32(57892))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -85648,7 +85648,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(58070), i32(3))
+			t9 := m._strncmp(v2, i32(58067), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -85665,7 +85665,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(57895))
+			t11 := m._strspn(v2, i32(57892))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -85689,7 +85689,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(58070), i32(3))
+			t13 := m._strncmp(v2, i32(58067), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -85706,7 +85706,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(57895))
+			t15 := m._strspn(v2, i32(57892))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -85727,7 +85727,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(58070), i32(3))
+			t17 := m._strncmp(v2, i32(58067), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -85791,7 +85791,7 @@ func (m *Module) _parse_db(v0, v1 int32) int32 {
 		t3 := int64(load64(mem, uint64(uint32(v2))+8))
 		store64(mem, uint32(v2), uint64(t3))
 		t4 := m._rlk_url_number(v2, i32(0xffff), v0+i32(368))
-		p5 := i32(38664)
+		p5 := i32(38702)
 		if t4 != 0 {
 			p5 = i32(0)
 		}
@@ -85811,7 +85811,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(73199))
+			t2 := m._strcspn(v4, i32(73237))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -85823,11 +85823,11 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 	l0:
 		store32(mem, uint64(uint32(v3))+20, uint32(v4))
 		store32(mem, uint64(uint32(v3))+16, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(33879), v3+i32(16))
+		_ = m._snprintf(v1, i32(256), i32(33917), v3+i32(16))
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(73199))
+		t5 := m._strcspn(v5, i32(73237))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -85852,7 +85852,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(73199))
+		t1 := m._strcspn(v0, i32(73237))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -85863,11 +85863,11 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 		{
 			store32(mem, uint64(uint32(v3))+20, uint32(v0))
 			store32(mem, uint64(uint32(v3))+16, uint32(v4))
-			_ = m._snprintf(v3+i32(32), i32(256), i32(33879), v3+i32(16))
+			_ = m._snprintf(v3+i32(32), i32(256), i32(33917), v3+i32(16))
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(73199))
+			t4 := m._strcspn(v0, i32(73237))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -85893,7 +85893,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(73199))
+			t9 := m._strcspn(v0, i32(73237))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -85930,7 +85930,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(73199))
+				t4 := m._strcspn(v0, i32(73237))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -85942,11 +85942,11 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 		l1:
 			store32(mem, uint64(uint32(v2))+20, uint32(v0))
 			store32(mem, uint64(uint32(v2))+16, uint32(v3))
-			_ = m._snprintf(v2+i32(32), i32(256), i32(33879), v2+i32(16))
+			_ = m._snprintf(v2+i32(32), i32(256), i32(33917), v2+i32(16))
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(73199))
+			t7 := m._strcspn(v0, i32(73237))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -85988,7 +85988,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(79800))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(79848))))
 		v3 = t2
 	}
 l1:
@@ -85996,7 +85996,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(73199))
+		t3 := m._strcspn(v4, i32(73237))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -86004,11 +86004,11 @@ l1:
 		}
 		store32(mem, uint64(uint32(v2))+36, uint32(v4))
 		store32(mem, uint64(uint32(v2))+32, uint32(v5))
-		_ = m._snprintf(v1, i32(256), i32(33879), v2+i32(32))
+		_ = m._snprintf(v1, i32(256), i32(33917), v2+i32(32))
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(73199))
+		t6 := m._strcspn(v5, i32(73237))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -86024,7 +86024,7 @@ l2:
 	store32(mem, uint64(uint32(v2))+8, uint32(v3))
 	store32(mem, uint32(v2), uint32(i32(143)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
-	_ = m._snprintf(v0+i32(1396), i32(272), i32(34625), v2)
+	_ = m._snprintf(v0+i32(1396), i32(272), i32(34663), v2)
 	m.___stack_pointer = v2 + i32(320)
 }
 func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
@@ -86034,19 +86034,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(72614))
+	t1 := m._strcspn(v1, i32(72652))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(50451))
+	t3 := m._strstr(v1, i32(50448))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(60454)
+		v5 = i32(60492)
 		if v4 == 0 {
 			goto l1
 		}
@@ -86054,35 +86054,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(72602))
+		t4 := m._strcspn(v1, i32(72640))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(72603))
+			t6 := m._strcspn(v5, i32(72641))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(57041)
-			t8 := m._strcspn(v1, i32(64412))
+			v5 = i32(57038)
+			t8 := m._strcspn(v1, i32(64450))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(72613))
+		t9 := m._strcspn(v3, i32(72651))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(72608))
+		t10 := m._strcspn(v1, i32(72646))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(57041)
-		t11 := m._strcspn(v1, i32(72603))
+		v5 = i32(57038)
+		t11 := m._strcspn(v1, i32(72641))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -86105,12 +86105,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						if v3 != i32(63) {
 							goto l3
 						}
-						v5 = i32(31099)
+						v5 = i32(31137)
 						goto l1
 					l3:
 						t14 := int32(load32(mem, uint64(uint32(v2))+52))
 						v1 = t14
-						t15 := m._strcspn(v1, i32(72613))
+						t15 := m._strcspn(v1, i32(72651))
 						mem = m.memory
 						t16 := v2
 						t17 := v1
@@ -86140,23 +86140,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							v1 = t21
 							t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t22 != i32(1) {
-								p47 := i32(52318)
+								p47 := i32(52315)
 								if v1 == i32(1) {
-									p47 = i32(52025)
+									p47 = i32(52022)
 								}
 								v5 = p47
 								goto l7
 							}
-							p23 := i32(55929)
+							p23 := i32(55926)
 							if v1 == i32(1) {
-								p23 = i32(55285)
+								p23 = i32(55282)
 							}
 							v5 = p23
 							goto l7
 						}
 					l5:
 						{
-							t24 := m._strcspn(v1, i32(72494))
+							t24 := m._strcspn(v1, i32(72532))
 							mem = m.memory
 							if uint32(t24) >= uint32(v5) {
 								goto l8
@@ -86166,16 +86166,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							{
 								t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 								if t26 != i32(1) {
-									p28 := i32(52233)
+									p28 := i32(52230)
 									if v1 == i32(1) {
-										p28 = i32(51939)
+										p28 = i32(51936)
 									}
 									v5 = p28
 									goto l7
 								}
-								p27 := i32(55753)
+								p27 := i32(55750)
 								if v1 == i32(1) {
-									p27 = i32(55107)
+									p27 = i32(55104)
 								}
 								v5 = p27
 								goto l7
@@ -86191,13 +86191,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							goto l7
 						}
 						{
-							t31 := m._strspn(v4, i32(57895))
+							t31 := m._strspn(v4, i32(57892))
 							mem = m.memory
 							t32 := int32(mem[uint32(v0+t31+i32(4))])
 							if t32 != 0 {
 								goto l10
 							}
-							v5 = i32(37450)
+							v5 = i32(37488)
 							goto l7
 						}
 					l10:
@@ -86208,7 +86208,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t34 == 0 {
 								goto l11
 							}
-							v5 = i32(30862)
+							v5 = i32(30900)
 							goto l7
 						}
 					l11:
@@ -86218,12 +86218,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t36 := v0 + v7 + i32(1680)
 							v1 = i32(4096) - v7
-							t37 := m._snprintf(t36, v1, i32(72917), v2+i32(32))
+							t37 := m._snprintf(t36, v1, i32(72955), v2+i32(32))
 							mem = m.memory
 							if uint32(t37) < uint32(v1) {
 								goto l12
 							}
-							v5 = i32(57180)
+							v5 = i32(57177)
 							goto l7
 						}
 					l12:
@@ -86258,9 +86258,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l14
 					}
 					t45 := int32(load32(mem, uint32(v0)))
-					p46 := i32(56266)
+					p46 := i32(56263)
 					if t45 == i32(1) {
-						p46 = i32(55626)
+						p46 = i32(55623)
 					}
 					v5 = p46
 					goto l1
@@ -86278,7 +86278,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t50 + p51
 				store32(mem, uint64(uint32(t49))+52, uint32(v1))
-				t52 := m._strcspn(v1, i32(72614))
+				t52 := m._strcspn(v1, i32(72652))
 				mem = m.memory
 				t53 := v2
 				v5 = t52
@@ -86290,9 +86290,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l16
 					}
 					t54 := int32(load32(mem, uint32(v0)))
-					p55 := i32(55839)
+					p55 := i32(55836)
 					if t54 == i32(1) {
-						p55 = i32(55194)
+						p55 = i32(55191)
 					}
 					v5 = p55
 					goto l7
@@ -86300,7 +86300,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			l16:
 				t56 := int64(load64(mem, uint64(uint32(v2))+56))
 				store64(mem, uint64(uint32(v2))+24, uint64(t56))
-				v5 = i32(43000)
+				v5 = i32(43038)
 				t57 := v2 + i32(24)
 				v1 = v0 + i32(5776)
 				t58 := m._rlk_url_decode(t57, v1, i32(128))
@@ -86308,10 +86308,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t58 == 0 {
 					goto l7
 				}
-				v5 = i32(72437)
+				v5 = i32(72475)
 				t59 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t59
-				t60 := m._strcspn(v3, i32(57697))
+				t60 := m._strcspn(v3, i32(57694))
 				mem = m.memory
 				t61 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t61
@@ -86323,13 +86323,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t62 != 0 {
 					goto l7
 				}
-				v5 = i32(62730)
-				t63 := m._strcspn(v3, i32(16984))
+				v5 = i32(62768)
+				t63 := m._strcspn(v3, i32(17022))
 				mem = m.memory
 				if uint32(t63) < uint32(v4) {
 					goto l7
 				}
-				v5 = i32(38058)
+				v5 = i32(38096)
 				t64 := m._rlk_url_is_shown_safely(v1)
 				mem = m.memory
 				if t64 == 0 {
@@ -86339,7 +86339,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				mem = m.memory
 				p66 := i32(0)
 				if t65 != 0 {
-					p66 = i32(38058)
+					p66 = i32(38096)
 				}
 				v5 = p66
 			}
@@ -86362,7 +86362,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t71 + p72
 		store32(mem, uint64(uint32(t70))+52, uint32(v1))
-		t73 := m._strcspn(v1, i32(72615))
+		t73 := m._strcspn(v1, i32(72653))
 		mem = m.memory
 		t74 := v2
 		v5 = t73
@@ -86398,15 +86398,15 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l18
 				}
 				t81 := int32(load32(mem, uint32(v0)))
-				p82 := i32(58476)
+				p82 := i32(58514)
 				if t81 == i32(1) {
-					p82 = i32(58407)
+					p82 = i32(58445)
 				}
 				v5 = p82
 				goto l1
 			}
 		l18:
-			v5 = i32(30287)
+			v5 = i32(30325)
 			if v3 == 0 {
 				goto l1
 			}
@@ -86450,7 +86450,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							if t132 != 0 {
 								goto l33
 							}
-							v5 = i32(38975)
+							v5 = i32(39013)
 							goto l1
 						}
 					l33:
@@ -86470,16 +86470,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t128 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t128 != i32(1) {
-							p130 := i32(52422)
+							p130 := i32(0xccc3)
 							if v1 == i32(1) {
-								p130 = i32(52130)
+								p130 = i32(52127)
 							}
 							v5 = p130
 							goto l1
 						}
-						p129 := i32(56163)
+						p129 := i32(56160)
 						if v1 == i32(1) {
-							p129 = i32(55522)
+							p129 = i32(55519)
 						}
 						v5 = p129
 						goto l1
@@ -86493,7 +86493,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t90 != i32(1) {
 						goto l21
 					}
-					t91 := m._strncmp(v1, i32(57620), i32(18))
+					t91 := m._strncmp(v1, i32(0xe111), i32(18))
 					mem = m.memory
 					t92 := v1
 					v5 = t91
@@ -86504,14 +86504,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t92 + p93
 					{
 						if v5 != 0 {
-							t101 := m._strncmp(v1, i32(57488), i32(18))
+							t101 := m._strncmp(v1, i32(57485), i32(18))
 							mem = m.memory
 							v5 = t101
 							if v5 != 0 {
 								t111 := int32(load32(mem, uint32(v0)))
-								p112 := i32(56703)
+								p112 := i32(56700)
 								if t111 == i32(1) {
-									p112 = i32(56543)
+									p112 = i32(56540)
 								}
 								v5 = p112
 								goto l1
@@ -86522,13 +86522,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p102 = i32(0)
 							}
 							v1 = t103 + p102
-							v5 = i32(46427)
+							v5 = i32(46465)
 							t104 := int32(mem[uint32(v3)])
 							if t104 != 0 {
 								goto l23
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t105 := m._strcspn(v1, i32(72618))
+							t105 := m._strcspn(v1, i32(72656))
 							mem = m.memory
 							t106 := v2
 							v5 = t105
@@ -86536,14 +86536,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t107 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t107))
 							v1 = v1 + v5
-							v5 = i32(65157)
+							v5 = i32(65195)
 							t108 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t108 == 0 {
 								goto l23
 							}
 							t109 := int32(mem[uint32(v3)])
-							p110 := i32(17100)
+							p110 := i32(17138)
 							if t109 != 0 {
 								p110 = i32(0)
 							}
@@ -86553,13 +86553,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(46427)
+						v5 = i32(46465)
 						t94 := int32(mem[uint32(v7)])
 						if t94 != 0 {
 							goto l23
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t95 := m._strcspn(v1, i32(72618))
+						t95 := m._strcspn(v1, i32(72656))
 						mem = m.memory
 						t96 := v2
 						v5 = t95
@@ -86567,14 +86567,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t97 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t97))
 						v1 = v1 + v5
-						v5 = i32(65157)
+						v5 = i32(65195)
 						t98 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t98 == 0 {
 							goto l23
 						}
 						t99 := int32(mem[uint32(v7)])
-						p100 := i32(17100)
+						p100 := i32(17138)
 						if t99 != 0 {
 							p100 = i32(0)
 						}
@@ -86587,16 +86587,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l21:
 				{
-					t113 := m._strncmp(v1, i32(57419), i32(7))
+					t113 := m._strncmp(v1, i32(57416), i32(7))
 					mem = m.memory
 					v5 = t113
 					if v5 == 0 {
 						goto l26
 					}
 					t114 := int32(load32(mem, uint32(v0)))
-					p115 := i32(50810)
+					p115 := i32(50807)
 					if t114 == i32(1) {
-						p115 = i32(50722)
+						p115 = i32(50719)
 					}
 					v5 = p115
 					goto l1
@@ -86607,7 +86607,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t116 == 0 {
 						goto l27
 					}
-					v5 = i32(46398)
+					v5 = i32(46436)
 					goto l1
 				}
 			l27:
@@ -86647,7 +86647,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l29:
-				t125 := m._strcspn(v1, i32(72618))
+				t125 := m._strcspn(v1, i32(72656))
 				mem = m.memory
 				v5 = t125
 				if v5 != 0 {
@@ -86663,7 +86663,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l30:
-		v5 = i32(58378)
+		v5 = i32(58375)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -86884,7 +86884,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(72369)
+					v7 = i32(72407)
 					goto l2
 				}
 			}
@@ -86905,12 +86905,12 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if v7 != 0 {
 			goto l4
 		}
-		v7 = i32(41702)
+		v7 = i32(41740)
 		goto l2
 	l4:
 		t10 := int64(load64(mem, uint64(uint32(v2))+280))
 		store64(mem, uint64(uint32(v2))+8, uint64(t10))
-		v7 = i32(43047)
+		v7 = i32(43085)
 		t11 := v2 + i32(8)
 		v6 = v0 + i32(4)
 		t12 := m._rlk_url_decode(t11, v6, i32(256))
@@ -86918,13 +86918,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(51217)
-		t13 := m._strpbrk(v6, i32(57694))
+		v7 = i32(51214)
+		t13 := m._strpbrk(v6, i32(57691))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(64287))
+		t14 := m._strspn(v6, i32(64325))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -86943,7 +86943,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(57918)
+		v7 = i32(57915)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -86961,7 +86961,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				t19 := _iscntrl(v7 & i32(255))
 				mem = m.memory
 				if t19 != 0 {
-					v7 = i32(38012)
+					v7 = i32(38050)
 					goto l2
 				}
 				t20 := int32(mem[uint32(v9)])
@@ -86974,7 +86974,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l6:
-		v7 = i32(38012)
+		v7 = i32(38050)
 		t21 := m._strchr(v6, i32(32))
 		mem = m.memory
 		if t21 != 0 {
@@ -86994,7 +86994,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(72391)
+		v7 = i32(72429)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -87007,7 +87007,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(64576)
+		v7 = i32(64614)
 		if v6 == 0 {
 			goto l2
 		}
@@ -87030,7 +87030,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(64576)
+		p30 := i32(64614)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -87048,7 +87048,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(72614))
+	t2 := m._strcspn(v3, i32(72652))
 	mem = m.memory
 	v4 = t2
 	{
@@ -87075,7 +87075,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+79816))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+79864))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -87086,7 +87086,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(65255)
+		v4 = i32(65293)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -87097,7 +87097,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(65306)
+			v4 = i32(65344)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -87110,7 +87110,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(64518)
+				v4 = i32(64556)
 				if v6 != 0 {
 					goto l4
 				}
@@ -87125,7 +87125,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(72412)
+		p14 := i32(72450)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -87150,9 +87150,9 @@ func (m *Module) _rlk_address_show(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v3))+4, uint32(v2))
 	store32(mem, uint32(v3), uint32(v1))
 	t3 := v0
-	p2 := i32(27385)
+	p2 := i32(27423)
 	if v4 != 0 {
-		p2 = i32(27391)
+		p2 = i32(27429)
 	}
 	_ = m._snprintf(t3, i32(272), p2, v3)
 	m.___stack_pointer = v3 + i32(16)
@@ -87240,7 +87240,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(79824))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(79872))))
 			v10 = t4
 		}
 	l3:
@@ -87250,9 +87250,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(10368)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+73113))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+73151))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+73121))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+73159))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -87268,18 +87268,18 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(73408)
+			p10 := i32(73446)
 			if v11 != 0 {
-				p10 = i32(73048)
+				p10 = i32(73086)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(73408)
+			p12 := i32(73446)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
 			store32(mem, uint32(t13), uint32(p12))
-			_ = m._rlk_error(v10, i32(0), i32(34377), v6)
+			_ = m._rlk_error(v10, i32(0), i32(34415), v6)
 			mem = m.memory
 			mem[uint32(v9)] = byte(i32(1))
 		}
@@ -87477,7 +87477,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10216)
-				t2 := m._strncmp(v4, i32(64365), i32(8))
+				t2 := m._strncmp(v4, i32(64403), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -87486,7 +87486,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(64383), i32(9))
+			t3 := m._strncmp(v4, i32(64421), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -87595,7 +87595,7 @@ l0:
 	l5:
 		store32(mem, uint64(uint32(v1))+32, uint32(v7))
 		store32(mem, uint64(uint32(v1))+36, uint32(v1+i32(48)))
-		m._rlk_warn(v8, i32(1), v9, v7, i32(39407), v1+i32(32))
+		m._rlk_warn(v8, i32(1), v9, v7, i32(39445), v1+i32(32))
 		mem = m.memory
 	}
 l3:
@@ -87621,7 +87621,7 @@ l3:
 			store32(mem, uint64(uint32(v1))+24, uint32(v3))
 			store32(mem, uint64(uint32(v1))+20, uint32(v0))
 			store32(mem, uint64(uint32(v1))+16, uint32(v2+i32(1)))
-			m._rlk_trace(v4, i32(35356), v1+i32(16))
+			m._rlk_trace(v4, i32(35394), v1+i32(16))
 			mem = m.memory
 			goto l11
 		}
@@ -87694,12 +87694,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(48328)
+		p45 := i32(48366)
 		if v8 == i32(27) {
-			p45 = i32(38189)
+			p45 = i32(38227)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(45280), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(45318), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -87735,16 +87735,16 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 		if v5 != 0 {
 			goto l0
 		}
-		v6 = i32(41755)
-		v7 = i32(64881)
+		v6 = i32(41793)
+		v7 = i32(64919)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(72968)
-		v7 = i32(73408)
+		v6 = i32(73006)
+		v7 = i32(73446)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -87803,7 +87803,7 @@ l3:
 	store32(mem, uint64(uint32(v4))+4, uint32(v6))
 	store32(mem, uint64(uint32(v4))+8, uint32(v4+i32(16)))
 	store32(mem, uint32(v4), uint32(v4+i32(80)))
-	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34219), v4)
+	m._rlk_warn(v8, i32(3), v9, v4+i32(80), i32(34257), v4)
 	m.___stack_pointer = v4 + i32(192)
 }
 func (m *Module) _rlk_warn_of_max_hold(v0, v1, v2 int32) {
@@ -87920,7 +87920,7 @@ l10:
 	v6 = v6 | i64(1)
 l1:
 	store32(mem, uint32(v3), uint32(v3+i32(16)))
-	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(40590), v3)
+	m._rlk_warn(v0, i32(8), v6, v3+i32(16), i32(40628), v3)
 	m.___stack_pointer = v3 + i32(128)
 }
 func (m *Module) _rlk_warn_of_tls_files(v0, v1 int32) {
@@ -87990,7 +87990,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10344))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(73408), i32(35249), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(73446), i32(35287), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_witness_resolved(v0 int32) {
@@ -88026,7 +88026,7 @@ func (m *Module) _rlk_witness_resolved(v0 int32) {
 					goto l1
 				}
 				store32(mem, uint32(v1), uint32(v2+i32(1028)))
-				m._rlk_node_error_set(v1+i32(8), i32(7), i32(35139), v1)
+				m._rlk_node_error_set(v1+i32(8), i32(7), i32(35177), v1)
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+1544))
 				t7 := int32(load32(mem, uint64(uint32(t6))+1836))
@@ -88128,7 +88128,7 @@ l1:
 	store64(mem, uint32(v1+i32(8)+i32(40)), uint64(t20))
 	t21 := int64(load64(mem, uint64(uint32(v1))+56))
 	store64(mem, uint64(uint32(v1))+8, uint64(t21))
-	t22 := m._rlk_dial(v1+i32(8), i32(79848), v0+i32(2628), v1+i32(104))
+	t22 := m._rlk_dial(v1+i32(8), i32(79896), v0+i32(2628), v1+i32(104))
 	mem = m.memory
 	t23 := v0
 	v2 = t22
@@ -88232,7 +88232,7 @@ func (m *Module) _rlk_witness_ask(v0, v1 int32) {
 				p7 = i32(1)
 			}
 			v3 = p7
-			v5 = v3*i32(12) + i32(79872)
+			v5 = v3*i32(12) + i32(79920)
 		l2:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(7616)))
@@ -88336,7 +88336,7 @@ func (m *Module) fn893(v0, v1, v2, v3 int32) {
 		p3 = i32(168)
 	}
 	v3 = p3
-	v7 = v1*i32(12) + i32(79872)
+	v7 = v1*i32(12) + i32(79920)
 	t4 := int32(mem[uint32(v5+i32(64))])
 	v2 = t4
 	{
@@ -88375,8 +88375,8 @@ func (m *Module) fn893(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		store32(mem, uint32(v4), uint32(i32(41716)))
-		m._rlk_node_error_set(v4+i32(8), i32(1), i32(35408), v4)
+		store32(mem, uint32(v4), uint32(i32(41754)))
+		m._rlk_node_error_set(v4+i32(8), i32(1), i32(35446), v4)
 		mem = m.memory
 		t13 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t14 := int32(load32(mem, uint64(uint32(t13))+1836))
@@ -88408,7 +88408,7 @@ func (m *Module) _open_connection(v0 int32) {
 		}
 		store32(mem, uint64(uint32(v1))+4, uint32(v2))
 		store32(mem, uint32(v1), uint32(i32(63)))
-		_ = m._snprintf(v0+i32(1552), i32(64), i32(33879), v1)
+		_ = m._snprintf(v0+i32(1552), i32(64), i32(33917), v1)
 		mem = m.memory
 		store32(mem, uint64(uint32(v0))+2584, uint32(i32(0)))
 		store64(mem, uint64(uint32(v0))+2576, uint64(i64(1)))
@@ -88446,7 +88446,7 @@ l0:
 				goto l1
 			}
 			store32(mem, uint64(uint32(v1))+16, uint32(v3))
-			m._rlk_node_error_set(v1+i32(24), i32(7), i32(35139), v1+i32(16))
+			m._rlk_node_error_set(v1+i32(24), i32(7), i32(35177), v1+i32(16))
 			mem = m.memory
 			t9 := int32(load32(mem, uint64(uint32(v0))+1544))
 			t10 := int32(load32(mem, uint64(uint32(t9))+1836))
@@ -88502,7 +88502,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 			if t1 == 0 {
 				goto l1
 			}
-			m._rlk_node_error_set(v1+i32(312), i32(7), i32(29514), i32(0))
+			m._rlk_node_error_set(v1+i32(312), i32(7), i32(29552), i32(0))
 			mem = m.memory
 			goto l0
 		}
@@ -88932,9 +88932,9 @@ func (m *Module) fn899(v0 int32) {
 				t28 := int32(mem[uint32(v0)])
 				v4 = t28
 				store32(mem, uint64(uint32(v1))+12, uint32(v3))
-				store32(mem, uint64(uint32(v1))+4, uint32(i32(41217)))
+				store32(mem, uint64(uint32(v1))+4, uint32(i32(41255)))
 				t30 := v1
-				p29 := i32(28968)
+				p29 := i32(29006)
 				if v4 != 0 {
 					p29 = v0
 				}
@@ -88963,7 +88963,7 @@ func (m *Module) fn899(v0 int32) {
 				p35 = i32(1)
 			}
 			v0 = p35
-			v3 = v0*i32(12) + i32(79872)
+			v3 = v0*i32(12) + i32(79920)
 		l12:
 			{
 				store32(mem, uint64(uint32(v1))+220, uint32(v4+i32(7616)))
@@ -89011,7 +89011,7 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(79872)
+	v4 = v2 - i32(79920)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -89085,9 +89085,9 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 						if t17 == i32(1) {
 							goto l4
 						}
-						v6 = i32(37076)
-						v0 = i32(37076)
-						t18 := m._rlk_reply_says(v4, i32(49127))
+						v6 = i32(37114)
+						v0 = i32(37114)
+						t18 := m._rlk_reply_says(v4, i32(49165))
 						mem = m.memory
 						if t18 == 0 {
 							goto l5
@@ -89095,22 +89095,22 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v0 = i32(44934)
-					t19 := m._rlk_reply_says(v4, i32(37825))
+					v0 = i32(44972)
+					t19 := m._rlk_reply_says(v4, i32(37863))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
-					v6 = i32(40520)
-					v0 = i32(38137)
-					t20 := m._rlk_reply_says(v4, i32(47476))
+					v6 = i32(40558)
+					v0 = i32(38175)
+					t20 := m._rlk_reply_says(v4, i32(47514))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
 					}
 				}
 			l5:
-				t21 := m._rlk_reply_says(v4, i32(47508))
+				t21 := m._rlk_reply_says(v4, i32(47546))
 				mem = m.memory
 				p22 := i32(0)
 				if t21 != 0 {
@@ -89190,18 +89190,18 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 				goto l10
 			}
 			store32(mem, uint64(uint32(v3))+32, uint32(v0))
-			m._rlk_node_error_set(v3+i32(312), i32(59), i32(35408), v3+i32(32))
+			m._rlk_node_error_set(v3+i32(312), i32(59), i32(35446), v3+i32(32))
 			mem = m.memory
 			goto l11
 		l10:
 			{
 				t38 := int32(load32(mem, uint64(uint32(v1))+28))
-				t39 := m._strcmp(t38, i32(27912))
+				t39 := m._strcmp(t38, i32(27950))
 				mem = m.memory
 				if t39 != 0 {
 					goto l12
 				}
-				m._rlk_node_error_set(v3+i32(312), i32(10), i32(41608), i32(0))
+				m._rlk_node_error_set(v3+i32(312), i32(10), i32(41646), i32(0))
 				mem = m.memory
 				goto l11
 			}
@@ -89210,9 +89210,9 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 				if v4 != i32(1) {
 					goto l13
 				}
-				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(79872))))
+				t40 := int64(load64(mem, uint32(v5*i32(12)+i32(79920))))
 				store64(mem, uint32(v3), uint64(t40))
-				m._rlk_node_error_set(v3+i32(312), i32(25), i32(33946), v3)
+				m._rlk_node_error_set(v3+i32(312), i32(25), i32(33984), v3)
 				mem = m.memory
 				goto l11
 			}
@@ -89226,7 +89226,7 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 					goto l14
 				}
 				store32(mem, uint64(uint32(v3))+16, uint32(v3+i32(64)|i32(4)))
-				m._rlk_node_error_set(v3+i32(312), i32(60), i32(35323), v3+i32(16))
+				m._rlk_node_error_set(v3+i32(312), i32(60), i32(35361), v3+i32(16))
 				mem = m.memory
 				goto l11
 			}
@@ -89314,8 +89314,8 @@ func (m *Module) fn901(v0, v1, v2 int32) {
 			goto l0
 		}
 	l21:
-		store32(mem, uint64(uint32(v3))+48, uint32(i32(26378)))
-		m._rlk_node_error_set(v3+i32(312), i32(10), i32(35408), v3+i32(48))
+		store32(mem, uint64(uint32(v3))+48, uint32(i32(26416)))
+		m._rlk_node_error_set(v3+i32(312), i32(10), i32(35446), v3+i32(48))
 		mem = m.memory
 		t56 := int32(load32(mem, uint64(uint32(v2))+1544))
 		t57 := int32(load32(mem, uint64(uint32(t56))+1836))
@@ -89426,8 +89426,8 @@ func (m *Module) fn902(v0, v1 int32) {
 			goto l7
 		}
 	l1:
-		store32(mem, uint32(v2), uint32(i32(41452)))
-		m._rlk_node_error_set(v2+i32(8), i32(1), i32(35408), v2)
+		store32(mem, uint32(v2), uint32(i32(41490)))
+		m._rlk_node_error_set(v2+i32(8), i32(1), i32(35446), v2)
 		mem = m.memory
 		t18 := int32(load32(mem, uint64(uint32(v0))+1544))
 		t19 := int32(load32(mem, uint64(uint32(t18))+1836))
@@ -89571,7 +89571,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 	var v16 int32
 	var v17 int64
 	var v18 int32
-	v3 = i32(41985)
+	v3 = i32(42023)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint32(v0)])
@@ -89726,7 +89726,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						p15 = 1
 					}
 					v18 = t14 + p15
-					t16 := m._strspn(v18, i32(16996))
+					t16 := m._strspn(v18, i32(17034))
 					mem = m.memory
 					v14 = t16
 					if v14 == 0 {
@@ -89739,13 +89739,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(79952)
+						return i32(80000)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(80224))))
+						t17 := int32(load32(mem, uint32(v3+i32(80272))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -89775,7 +89775,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(80232))))
+							t22 := int64(load64(mem, uint32(v3+i32(80280))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -89785,7 +89785,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(79952)
+							return i32(80000)
 						}
 					}
 				l16:
@@ -89793,7 +89793,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(79952)
+					return i32(80000)
 				}
 			l19:
 				v12 = v18 + v14
@@ -89802,7 +89802,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(79952)
+				v3 = i32(80000)
 				if v7 != v0 {
 					goto l0
 				}
@@ -89839,7 +89839,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(80016)
+		v3 = i32(80064)
 		if v8 == 0 {
 			goto l0
 		}
@@ -89991,7 +89991,7 @@ l6:
 				t8 := int32(mem[uint32(v2+v6)])
 				store32(mem, uint32(v4), uint32(t8))
 				v8 = v8 + i32(-1)
-				t9 := m._snprintf(v0+v5, v1-v5, i32(27173), v4)
+				t9 := m._snprintf(v0+v5, v1-v5, i32(27211), v4)
 				mem = m.memory
 				v10 = t9
 				goto l5
@@ -90063,11 +90063,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(62647))
+			t6 := m._strstr(v2, i32(62685))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(50905))
+			t7 := m._strstr(v2, i32(50902))
 			if t7 != 0 {
 				goto l3
 			}
@@ -90101,13 +90101,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(73408)
+	p3 := i32(73446)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(64361)
+		p3 = i32(64399)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(80224)
+		p5 = i32(80272)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -90138,7 +90138,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(88952))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(89000))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -90213,11 +90213,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(80268))))
+			t6 := int32(load32(mem, uint32(v3+i32(80316))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(80264))])
+			t7 := int32(mem[uint32(v3+i32(80312))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(80260))))
+			t8 := int32(load32(mem, uint32(v3+i32(80308))))
 			v6 = t8
 			goto l9
 		}
@@ -90419,7 +90419,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(80346))])
+				t45 := int32(mem[uint32(v7+i32(80394))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -90491,7 +90491,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(80346))])
+			t52 := int32(mem[uint32(v5+i32(80394))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -90600,7 +90600,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(50910))
+			t0 := m._strspn(v0, i32(50907))
 			if t0 != 0 {
 				goto l0
 			}
@@ -90608,13 +90608,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(50666))
+		t1 := m._strspn(v0, i32(50663))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(63371), i32(3))
+		t2 := m._strncmp(v2, i32(63409), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -90622,7 +90622,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(62641), i32(5))
+		t3 := m._strncmp(v2, i32(62679), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -90635,7 +90635,7 @@ l4:
 	v2 = i32(0)
 l7:
 	{
-		t4 := m._strncasecmp(v0+v2, i32(40497), i32(8))
+		t4 := m._strncasecmp(v0+v2, i32(40535), i32(8))
 		if t4 == 0 {
 			goto l5
 		}
@@ -90654,7 +90654,7 @@ l6:
 	v2 = i32(0)
 l10:
 	{
-		t6 := m._strncasecmp(v0+v2, i32(37817), i32(7))
+		t6 := m._strncasecmp(v0+v2, i32(37855), i32(7))
 		if t6 == 0 {
 			if v0 != 0 {
 				goto l8
@@ -90679,9 +90679,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(57374))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(57371))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(50451))
+				t2 := m._strstr(v0, i32(50448))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -90704,7 +90704,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(80350), i32(9))
+			t1 := m._strncasecmp(v0, i32(80398), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -90735,15 +90735,15 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			v2 = i32(0)
 		l3:
 			{
-				t1 := m._strncasecmp(v0+v2, i32(40497), i32(8))
+				t1 := m._strncasecmp(v0+v2, i32(40535), i32(8))
 				if t1 == 0 {
 					if v0 == 0 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(56098)
+					p4 := i32(56095)
 					if t3 != 0 {
-						p4 = i32(55456)
+						p4 = i32(55453)
 					}
 					return p4
 				}
@@ -90756,9 +90756,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(51884)
+			p6 := i32(51881)
 			if t5 != 0 {
-				p6 = i32(51628)
+				p6 = i32(51625)
 			}
 			return p6
 		}
@@ -90768,13 +90768,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(63371))
+		t0 := m._strstr(v0, i32(63409))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(57822))
+			t1 := m._strcspn(v0, i32(57819))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -90782,7 +90782,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l4:
 			{
-				t2 := m._strncasecmp(v3, i32(30605), i32(6))
+				t2 := m._strncasecmp(v3, i32(30643), i32(6))
 				if t2 == 0 {
 					goto l2
 				}
@@ -90805,7 +90805,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(57822))
+			t3 := m._strcspn(v0, i32(57819))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -90813,7 +90813,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l8:
 			{
-				t4 := m._strncasecmp(v3, i32(30257), i32(7))
+				t4 := m._strncasecmp(v3, i32(30295), i32(7))
 				if t4 == 0 {
 					goto l7
 				}
@@ -90836,7 +90836,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(57822))
+			t5 := m._strcspn(v0, i32(57819))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -90844,7 +90844,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(57736), i32(10))
+				t6 := m._strncasecmp(v3, i32(57733), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -90867,7 +90867,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(57822))
+			t7 := m._strcspn(v0, i32(57819))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -90875,7 +90875,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l16:
 			{
-				t8 := m._strncasecmp(v3, i32(40479), i32(3))
+				t8 := m._strncasecmp(v3, i32(40517), i32(3))
 				if t8 == 0 {
 					goto l15
 				}
@@ -90897,7 +90897,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(57822))
+		t9 := m._strcspn(v0, i32(57819))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -90905,7 +90905,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		v3 = v0
 	l19:
 		{
-			t10 := m._strncasecmp(v3, i32(31971), i32(3))
+			t10 := m._strncasecmp(v3, i32(32009), i32(3))
 			if t10 == 0 {
 				goto l18
 			}
@@ -90924,7 +90924,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(57700))
+		t11 := m._strpbrk(v0, i32(57697))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -90933,15 +90933,15 @@ l0:
 		{
 			v2 = i32(1)
 			v3 = v3 + i32(1)
-			t12 := m._strncasecmp(v3, i32(42021), i32(8))
+			t12 := m._strncasecmp(v3, i32(42059), i32(8))
 			if t12 == 0 {
 				goto l5
 			}
-			t13 := m._strncasecmp(v3, i32(42012), i32(8))
+			t13 := m._strncasecmp(v3, i32(42050), i32(8))
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(57700))
+			t14 := m._strpbrk(v3, i32(57697))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -90957,7 +90957,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(57700))
+		t0 := m._strpbrk(v0, i32(57697))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -90966,51 +90966,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(57452), i32(7))
+			t1 := m._strncasecmp(v3, i32(57449), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(57507), i32(12))
+			t2 := m._strncasecmp(v3, i32(57504), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(57568), i32(11))
+			t3 := m._strncasecmp(v3, i32(57565), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(57407), i32(11))
+			t4 := m._strncasecmp(v3, i32(57404), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(57666), i32(17))
+			t5 := m._strncasecmp(v3, i32(57663), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(57593), i32(20))
+			t6 := m._strncasecmp(v3, i32(57590), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(57580), i32(12))
+			t7 := m._strncasecmp(v3, i32(57577), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(57520), i32(13))
+			t8 := m._strncasecmp(v3, i32(57517), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(57472), i32(15))
+			t9 := m._strncasecmp(v3, i32(57469), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(57488), i32(18))
+			t10 := m._strncasecmp(v3, i32(57485), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(57620), i32(18))
+			t11 := m._strncasecmp(v3, i32(0xe111), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(57700))
+			t12 := m._strpbrk(v3, i32(57697))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -91019,27 +91019,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(57466), i32(5))
+			t13 := m._strncasecmp(v3, i32(57463), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(57614), i32(5))
+			t14 := m._strncasecmp(v3, i32(57611), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(57443), i32(8))
+			t15 := m._strncasecmp(v3, i32(57440), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(57437), i32(14))
+			t16 := m._strncasecmp(v3, i32(57434), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(57419), i32(7))
+			t17 := m._strncasecmp(v3, i32(57416), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(57700))
+			t18 := m._strpbrk(v3, i32(57697))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -91048,9 +91048,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(51830)
+		p20 := i32(51827)
 		if t19 != 0 {
-			p20 = i32(51573)
+			p20 = i32(51570)
 		}
 		v1 = p20
 	}
@@ -91058,17 +91058,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(56034)
+	p22 := i32(56031)
 	if t21 != 0 {
-		p22 = i32(55391)
+		p22 = i32(55388)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(51684)
+	p1 := i32(51681)
 	if t0 != 0 {
-		p1 = i32(51424)
+		p1 = i32(51421)
 	}
 	return p1
 }
@@ -91167,7 +91167,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(80368))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(80416))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -91589,7 +91589,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(57844))])
+							t59 := int32(mem[uint32(t58+v4+i32(57841))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -91637,7 +91637,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(57844))])
+					t68 := int32(mem[uint32(v6+i32(57841))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -91706,7 +91706,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(62)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(80384))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(80432))))
 		v1 = t0
 	}
 l0:
@@ -91726,15 +91726,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(64439), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(64477), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(50910))
+		t3 := m._strspn(v2, i32(50907))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(63371), i32(3))
+		t5 := m._strncmp(v2+v4, i32(63409), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -91748,14 +91748,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(50535))
+		t9 := m._strspn(v4, i32(50532))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(57881))
+			t11 := m._strspn(v4+i32(1), i32(57878))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -91773,7 +91773,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(57895))
+			t16 := m._strspn(v8, i32(57892))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -91809,7 +91809,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(64401))
+						t20 := m._strcspn(v2, i32(64439))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -91825,7 +91825,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(60531))
+					t22 := m._strstr(v8, i32(60569))
 					if t22 != 0 {
 						goto l7
 					}
@@ -91854,7 +91854,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(57822))
+					t25 := m._strcmp(v8, i32(57819))
 					if t25 == 0 {
 						goto l11
 					}
@@ -91863,36 +91863,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(73408)
+						p27 := i32(73446)
 						if v6 != 0 {
-							p27 = i32(57307)
+							p27 = i32(57304)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(57895))
+						t28 := m._strspn(v8+i32(1), i32(57892))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(64446)
+						v8 = i32(64484)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(73408)
+				p26 := i32(73446)
 				if v6 != 0 {
-					p26 = i32(57307)
+					p26 = i32(57304)
 				}
 				v6 = p26
-				v8 = i32(64446)
+				v8 = i32(64484)
 				goto l13
 			}
 		l11:
-			p30 := i32(73408)
+			p30 := i32(73446)
 			if v6 != 0 {
-				p30 = i32(57307)
+				p30 = i32(57304)
 			}
 			v6 = p30
 		}
@@ -91906,7 +91906,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 		store32(m.memory, uint64(uint32(v3))+8, uint32(v6))
 		store32(m.memory, uint64(uint32(v3))+4, uint32(v2))
 		store32(m.memory, uint32(v3), uint32(v5))
-		_ = m._snprintf(v0, v1, i32(34335), v3)
+		_ = m._snprintf(v0, v1, i32(34373), v3)
 		t32 := v9
 		var p33 int32
 		if v5 != i32(0) {
@@ -91919,7 +91919,7 @@ l1:
 	return v2
 }
 func (m *Module) _rlk_node_list_is_bar(v0 int32) int32 {
-	t0 := m._strcmp(v0, i32(16992))
+	t0 := m._strcmp(v0, i32(17030))
 	var p1 int32
 	if t0 == 0 {
 		p1 = 1
@@ -91968,7 +91968,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 			if v6 != 0 {
 				goto l0
 			}
-			v7 = i32(27499)
+			v7 = i32(27537)
 			goto l1
 		}
 	l0:
@@ -91997,19 +91997,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(73406))
+			t8 := m._strspn(v3, i32(73444))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(73406))
+				t10 := m._strspn(v3, i32(73444))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(50447), i32(3))
+				t11 := m._strncmp(v11, i32(50444), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(50471))
+				t12 := m._strspn(v11+i32(3), i32(50468))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -92020,19 +92020,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(52762))
+							t14 := m._behind_name(v3, i32(52759))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
 							}
-							t15 := m._behind_name(v3, i32(33589))
+							t15 := m._behind_name(v3, i32(33627))
 							v11 = t15
 							if v11 == 0 {
 								goto l6
 							}
 						}
 					l5:
-						v3 = i32(44609)
+						v3 = i32(44647)
 						if v10&i32(255) != 0 {
 							goto l7
 						}
@@ -92045,10 +92045,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(64396))
+					t17 := m._strspn(v3, i32(64434))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(72924), i32(7))
+						t18 := m._strncmp(v11, i32(72962), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -92057,7 +92057,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(50471))
+							t23 := m._strspn(v11, i32(50468))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -92071,10 +92071,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(50471))
+						t22 := m._strspn(v11, i32(50468))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(57821), i32(2))
+							t25 := m._strncmp(v11+v12, i32(57818), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -92090,7 +92090,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(63043)
+						v3 = i32(63081)
 						goto l7
 					}
 				l13:
@@ -92098,7 +92098,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 					if t27 == 0 {
 						goto l3
 					}
-					v3 = i32(33725)
+					v3 = i32(33763)
 				}
 			l7:
 				t28 := m._complain(v4, v3, i32(0))
@@ -92133,7 +92133,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(63371))
+	t0 := m._strstr(v0, i32(63409))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -92173,7 +92173,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(72506))
+			t7 := m._strspn(v3, i32(72544))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -92231,7 +92231,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(73051), v3)
+		t3 := m._snprintf(v5, i32(256), i32(73089), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -92266,13 +92266,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(50471))
+			t3 := m._strspn(v6, i32(50468))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(57821), i32(2))
+			t4 := m._strncmp(v6+v5, i32(57818), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -92397,7 +92397,7 @@ l31:
 				l14:
 					{
 						t37 := int32(load32(mem, uint32(v5)))
-						t38 := m._strcmp(t37, i32(16992))
+						t38 := m._strcmp(t37, i32(17030))
 						mem = m.memory
 						if t38 == 0 {
 							goto l13
@@ -92456,7 +92456,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._complain(v0, i32(63043), i32(0))
+												t51 := m._complain(v0, i32(63081), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -92475,7 +92475,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(63371))
+											t53 := m._strstr(v10, i32(63409))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -92488,19 +92488,19 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._complain(v0, i32(51390), i32(0))
+														t58 := m._complain(v0, i32(51387), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._complain(v0, i32(51344), v2)
+													t57 := m._complain(v0, i32(51341), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												t55 := m._complain(v0, i32(35408), v2+i32(16))
+												t55 := m._complain(v0, i32(35446), v2+i32(16))
 												mem = m.memory
 												v5 = t55
 												goto l21
@@ -92512,7 +92512,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(63371))
+										t60 := m._strstr(v10, i32(63409))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -92524,7 +92524,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(62637))
+											t63 := m._strcspn(v5, i32(62675))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -92539,7 +92539,7 @@ l31:
 										t65 := m._rlk_advice_for_hosts(v10)
 										mem = m.memory
 										store32(mem, uint64(uint32(v2))+32, uint32(t65))
-										t66 := m._complain(v0, i32(35408), v2+i32(32))
+										t66 := m._complain(v0, i32(35446), v2+i32(32))
 										mem = m.memory
 										v5 = t66
 									}
@@ -92563,7 +92563,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(73406))
+										t71 := m._strspn(v6+v4, i32(73444))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -92583,14 +92583,14 @@ l31:
 								goto l17
 							}
 						}
-						t42 := m._complain(v0, i32(27648), i32(0))
+						t42 := m._complain(v0, i32(27686), i32(0))
 						mem = m.memory
 						v5 = t42
 						goto l1
 					}
 				}
 				if v9 == 0 {
-					t74 := m._complain(v0, i32(71795), i32(0))
+					t74 := m._complain(v0, i32(71833), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -92600,13 +92600,13 @@ l31:
 			l11:
 				{
 					t33 := int32(load32(mem, uint32(v5)))
-					t34 := m._strcmp(t33, i32(16992))
+					t34 := m._strcmp(t33, i32(17030))
 					mem = m.memory
 					if t34 == 0 {
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(52776), i32(0))
+						t36 := m._complain(v0, i32(52773), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -92622,7 +92622,7 @@ l31:
 			}
 		l12:
 			{
-				t75 := m._strdup(i32(16992))
+				t75 := m._strdup(i32(17030))
 				mem = m.memory
 				v8 = t75
 				if v8 != 0 {
@@ -92685,19 +92685,19 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(63043)
+		v4 = i32(63081)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint32(v0+v3<<2)))
-			t4 := m._strcmp(t3, i32(16992))
+			t4 := m._strcmp(t3, i32(17030))
 			mem = m.memory
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(71795)
+			v4 = i32(71833)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
@@ -92728,7 +92728,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+68, uint32(v4+i32(72)))
 	{
 		{
-			t1 := m._sscanf(v1, i32(40083), v4+i32(64))
+			t1 := m._sscanf(v1, i32(40121), v4+i32(64))
 			mem = m.memory
 			if t1 != i32(1) {
 				goto l0
@@ -92750,7 +92750,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 			l2:
 				{
 					t5 := int32(load32(mem, uint32(v8)))
-					t6 := m._strcmp(t5, i32(16992))
+					t6 := m._strcmp(t5, i32(17030))
 					mem = m.memory
 					if t6 == 0 {
 						goto l1
@@ -92786,7 +92786,7 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		}
 	l0:
 		store32(mem, uint32(v4), uint32(v1))
-		_ = m._snprintf(v2, v3, i32(35408), v4)
+		_ = m._snprintf(v2, v3, i32(35446), v4)
 		mem = m.memory
 		goto l4
 	l3:
@@ -92799,11 +92799,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(73051), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(73089), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(73408)
+		p16 := i32(73446)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -92838,13 +92838,13 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(73408)
+		p24 := i32(73446)
 		if v8 != 0 {
-			p24 = i32(73182)
+			p24 = i32(73220)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
-		_ = m._snprintf(v2, v3, i32(34595), v4+i32(16))
+		_ = m._snprintf(v2, v3, i32(34633), v4+i32(16))
 	}
 l4:
 	m.___stack_pointer = v4 + i32(272)
@@ -92976,7 +92976,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(57377), v1, i32(6))
+			t1 := m._memchr(i32(57374), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -93010,7 +93010,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(50910))
+	t0 := m._strspn(v0, i32(50907))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -93023,11 +93023,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(63371), i32(3))
+		t2 := m._strncmp(v0, i32(63409), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(62641), i32(5))
+		t3 := m._strncmp(v0, i32(62679), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -93074,12 +93074,12 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(50897), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(50894), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
 				}
-				t7 := m._strspn(v6, i32(16973))
+				t7 := m._strspn(v6, i32(17011))
 				mem = m.memory
 				v2 = v6 + t7
 				t8 := int32(mem[uint32(v2)])
@@ -93112,7 +93112,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(50910))
+				t14 := m._strspn(v2, i32(50907))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -93124,12 +93124,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(63371), i32(3))
+				t16 := m._strncmp(v2, i32(63409), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(62641), i32(5))
+				t17 := m._strncmp(v2, i32(62679), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -93171,7 +93171,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(57377), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(57374), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -93190,7 +93190,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(57377), v7, i32(6))
+					t25 := m._memchr(i32(57374), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -93220,7 +93220,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(57377), v6, i32(6))
+				t29 := m._memchr(i32(57374), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -93479,11 +93479,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(57895))
+			t82 := m._strspn(v2, i32(57892))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(63375))
+				t83 := m._strspn(v2, i32(63413))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -93555,7 +93555,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(57377), v4, i32(6))
+				t4 := m._memchr(i32(57374), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -93626,7 +93626,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(57906))
+		t3 := m._strspn(v1, i32(57903))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -93673,11 +93673,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(80652))))
+	t2 := int32(load32(mem, uint32(v6+i32(80700))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(80648))))
+			t3 := int32(load32(mem, uint32(v6+i32(80696))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -93691,96 +93691,96 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 			case 3:
 				{
 					{
-						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39045), v2)
+						t9 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39083), v2)
 						mem = m.memory
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(82224)
+						v1 = i32(82272)
 						v8 = i64(0)
 						goto l12
 					}
 				l11:
 					v8 = i64(1)
 					{
-						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32114), v2)
+						t10 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(32152), v2)
 						mem = m.memory
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(82228)
+						v1 = i32(82276)
 						goto l12
 					}
 				l13:
 					{
-						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42781), v2)
+						t11 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42819), v2)
 						mem = m.memory
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(82232)
+						v1 = i32(82280)
 						v8 = i64(0)
 						goto l12
 					}
 				l14:
 					{
-						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42025), v2)
+						t12 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42063), v2)
 						mem = m.memory
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(82236)
+						v1 = i32(82284)
 						goto l12
 					}
 				l15:
 					{
-						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(41966), v2)
+						t13 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(42004), v2)
 						mem = m.memory
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(82240)
+						v1 = i32(82288)
 						v8 = i64(0)
 						goto l12
 					}
 				l16:
 					{
-						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39796), v2)
+						t14 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(39834), v2)
 						mem = m.memory
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(82244)
+						v1 = i32(82292)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(62635), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(62673), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(82248)
+						v1 = i32(82296)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(60411), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(60449), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
 						}
-						v1 = i32(39029)
+						v1 = i32(39067)
 						v8 = i64(0)
 						goto l20
 					}
 				l19:
-					v1 = i32(82252)
+					v1 = i32(82300)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
-					p18 := i32(39029)
+					p18 := i32(39067)
 					if v6 != 0 {
 						p18 = i32(0)
 					}
@@ -93805,9 +93805,9 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(45792)
+						p23 := i32(45830)
 						if v2 != 0 {
-							p23 = i32(38640)
+							p23 = i32(38678)
 						}
 						v1 = p23
 						if v2 != 0 {
@@ -93819,12 +93819,12 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(45792)
+							p25 = i32(45830)
 						}
 						v1 = p25
 						goto l7
 					}
-					v1 = i32(38640)
+					v1 = i32(38678)
 					goto l7
 				}
 			default:
@@ -93839,17 +93839,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(62378)
+				v1 = i32(62416)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(80676))))
+			t4 := int32(load32(mem, uint32(v1+i32(80724))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(80680)
+				v1 = v1 + i32(80728)
 				v8 = i64(0)
 			l6:
 				{
@@ -93857,7 +93857,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80692))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80740))))
 						v1 = t8
 						goto l7
 					}
@@ -93918,19 +93918,19 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(73408)
+		p1 := i32(73446)
 		if v0&i32(-2) == i32(6) {
-			p1 = i32(31960)
+			p1 = i32(31998)
 		}
 		p2 := p1
 		if i32_shr_u(i32(127008), v0)&i32(1) != 0 {
-			p2 = i32(31960)
+			p2 = i32(31998)
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(80660)
+		v8 = v7 + i32(80708)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(80652))))
+		t3 := int32(load32(mem, uint32(v7+i32(80700))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -93940,11 +93940,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(80672))))
+				t6 := int32(load32(mem, uint32(v9+i32(80720))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(80664))))
+					t8 := int32(load32(mem, uint32(v9+i32(80712))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -93959,7 +93959,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				store32(mem, uint64(uint32(v4))+4, uint32(v0))
 				t9 := int32(load32(mem, uint32(v8)))
 				store32(mem, uint32(v4), uint32(t9))
-				_ = m._snprintf(v2, v3, i32(33974), v4)
+				_ = m._snprintf(v2, v3, i32(34012), v4)
 				mem = m.memory
 				goto l3
 			}
@@ -93967,11 +93967,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(80664))))
+				t12 := int32(load32(mem, uint32(v0+i32(80712))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(80668))))
+				t13 := int32(load32(mem, uint32(v0+i32(80716))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -93980,7 +93980,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			store32(mem, uint64(uint32(v4))+36, uint32(v6))
 			t14 := int32(load32(mem, uint32(v8)))
 			store32(mem, uint64(uint32(v4))+32, uint32(t14))
-			_ = m._snprintf(v2, v3, i32(34404), v4+i32(32))
+			_ = m._snprintf(v2, v3, i32(34442), v4+i32(32))
 		}
 	l3:
 		v5 = i32(0)
@@ -94008,11 +94008,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(80648))))
+		t0 := int32(load32(mem, uint32(v0+i32(80696))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(80652))))
+		t1 := int32(load32(mem, uint32(v0+i32(80700))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -94024,9 +94024,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(80648))))
+		t0 := int32(load32(mem, uint32(v3+i32(80696))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(80652))))
+			t2 := int32(load32(mem, uint32(v3+i32(80700))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -94047,12 +94047,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(80652))))
+		t1 := int32(load32(mem, uint32(v3+i32(80700))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80656))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80704))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -94065,9 +94065,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(80648))))
+		t0 := int32(load32(mem, uint32(v2+i32(80696))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(80652))))
+			t2 := int32(load32(mem, uint32(v2+i32(80700))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -94075,7 +94075,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(82080))))
+			t5 := int32(load32(mem, uint32(v2+i32(82128))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -94088,13 +94088,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(80652))))
+		t1 := int32(load32(mem, uint32(v2+i32(80700))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80656))))
-	t9 := m._memcmp(v1+v2, v2+i32(82080), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(80704))))
+	t9 := m._memcmp(v1+v2, v2+i32(82128), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -94106,9 +94106,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(80652))))
+	t1 := int32(load32(mem, uint32(v0+i32(80700))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(80656))))
+	t2 := int32(load32(mem, uint32(v0+i32(80704))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -94124,7 +94124,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(73182), i32(2))
+		t4 := m._strncmp(v1, i32(73220), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -94136,7 +94136,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(80640)
+	v2 = i32(80688)
 	v3 = i32(0)
 l1:
 	{
@@ -94152,7 +94152,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(73182), i32(2))
+			t5 := m._strncmp(v4, i32(73220), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -94207,7 +94207,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(51009), v4)
+				t3 := m._sprintf(v0, i32(51006), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -94260,13 +94260,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(82272), v6, i32(17))
+		t2 := m._memchr(i32(82320), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(82272) < i32(0) {
+		if v7-i32(82320) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -94274,23 +94274,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(82272), v7, i32(17))
+		t4 := m._memchr(i32(82320), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(82272)
+		v7 = v7 - i32(82320)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(82272), v6, i32(17))
+		t5 := m._memchr(i32(82320), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(82272)) << 4
+			p7 = (v4 - i32(82320)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -94314,13 +94314,13 @@ l0:
 }
 func (m *Module) _redlock_strerror(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(30272)
+	v1 = i32(0x7666)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82404))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82452))))
 		v1 = t0
 	}
 l0:
@@ -94328,13 +94328,13 @@ l0:
 }
 func (m *Module) _redlock_status_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(39126)
+	v1 = i32(39164)
 	{
 		v0 = v0 + i32(16)
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82336))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82384))))
 		v1 = t0
 	}
 l0:
@@ -94342,12 +94342,12 @@ l0:
 }
 func (m *Module) _redlock_vote_name(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(39126)
+	v1 = i32(39164)
 	{
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82304))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82352))))
 		v1 = t0
 	}
 l0:
@@ -94375,19 +94375,19 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(16)
 	m.___stack_pointer = v2
-	v3 = i32(30272)
+	v3 = i32(0x7666)
 	mem := m.memory
 	{
 		v4 = v1 + i32(16)
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(82404))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(82452))))
 		v3 = t1
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v3))
-	t2 := m._rlk_error(v0, v1, i32(35408), v2)
+	t2 := m._rlk_error(v0, v1, i32(35446), v2)
 	v1 = t2
 	m.___stack_pointer = v2 + i32(16)
 	return v1
@@ -94400,14 +94400,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(86132)
+	return i32(86180)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86128))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86176))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -94416,24 +94416,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(88208)))+137])
+	t1 := int32(mem[uint64(uint32(i32(88256)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(171)
 	}
-	store32(mem, uint64(uint32(i32(88208)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(88208)))+138])
+	store32(mem, uint64(uint32(i32(88256)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(88256)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(172)
 	}
-	store32(mem, uint64(uint32(i32(88208)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(88208)))+136])
+	store32(mem, uint64(uint32(i32(88256)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(88256)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(173)
 	}
-	store32(mem, uint64(uint32(i32(88208)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(88256)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -94442,15 +94442,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(88208)))+139])
-			t9 := m._rlk_client_new(i32(87156), t7, i32(0), i32(0), i32(88208), t8, i32(86128))
+			t8 := int32(mem[uint64(uint32(i32(88256)))+139])
+			t9 := m._rlk_client_new(i32(87204), t7, i32(0), i32(0), i32(88256), t8, i32(86176))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			store32(mem, uint32(t10+i32(64424)), uint32(i32(174)))
 			goto l1
 		}
@@ -94481,20 +94481,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(88208)))+139])
-			t15 := m._rlk_client_new(i32(87156), t13, v2, v3+i32(1), i32(88208), t14, i32(86128))
+			t14 := int32(mem[uint64(uint32(i32(88256)))+139])
+			t15 := m._rlk_client_new(i32(87204), t13, v2, v3+i32(1), i32(88256), t14, i32(86176))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			store32(mem, uint32(t16+i32(64424)), uint32(i32(174)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(86128))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(86176))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -94509,14 +94509,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(88208)))+139])
-			t23 := m._rlk_client_new(i32(87156), t21, v0, v1, i32(88208), t22, i32(86128))
+			t22 := int32(mem[uint64(uint32(i32(88256)))+139])
+			t23 := m._rlk_client_new(i32(87204), t21, v0, v1, i32(88256), t22, i32(86176))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			store32(mem, uint32(t24+i32(64424)), uint32(i32(174)))
 		}
 	l4:
@@ -94567,11 +94567,11 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 	t1 := int32(mem[uint32(t0+i32(64436))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(86132)
+		p2 = i32(86180)
 	}
 	return p2
 }
@@ -94580,7 +94580,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -94597,16 +94597,16 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 	_ = m._redlock_client_close(t0, i32(175), i32(0))
 }
 func (m *Module) fn971(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 	t1 := m._redlock_client_drain(t0, i32(176), v0)
-	t2 := m._rlk_error_of_status(i32(86128), t1)
+	t2 := m._rlk_error_of_status(i32(86176), t1)
 	return t2
 }
 func (m *Module) fn973(v0, v1, v2, v3 int32) {
@@ -94625,8 +94625,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(177), v2, i32(86128))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(177), v2, i32(86176))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -94657,25 +94657,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(177), v2, i32(86128))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(177), v2, i32(86176))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(86128))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(86176))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(177), v2, i32(86128))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(177), v2, i32(86176))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -94689,7 +94689,7 @@ func (m *Module) _on_changed(v0, v1, v2, v3 int32) {
 	if v1 != i32(-9) {
 		goto l0
 	}
-	m._host_notify(v3, i32(9), i32(-9), i32(29873), i32(0))
+	m._host_notify(v3, i32(9), i32(-9), i32(29911), i32(0))
 	return
 l0:
 	m._rlk_notify(v3, i32(9), v1, i32(0))
@@ -94700,7 +94700,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -94714,7 +94714,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -94722,7 +94722,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -94736,7 +94736,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(178), v2)
 			mem = m.memory
 			v0 = t2
@@ -94745,12 +94745,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(86128), i32(-1), i32(27279), v3)
+			t3 := m._rlk_error(i32(86176), i32(-1), i32(27317), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(86128), v0)
+		t4 := m._rlk_error_of_status(i32(86176), v0)
 		v1 = t4
 	}
 l1:
@@ -94782,7 +94782,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(48935))
+		t6 := m._strcmp(v2+i32(16), i32(48973))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -94812,7 +94812,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+87156))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+87204))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -94857,7 +94857,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -94960,7 +94960,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -94986,7 +94986,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+87160))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+87208))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -95021,7 +95021,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -95031,7 +95031,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -95061,7 +95061,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(86128), i32(-2))
+					_ = m._rlk_error_of_status(i32(86176), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -95123,37 +95123,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(88208)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(88256)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(88208)+i32(192))])
+				t12 := int32(mem[uint32(i32(88256)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(88208)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(88256)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(86128), i32(-1), i32(64988), i32(0))
+				t14 := m._rlk_error(i32(86176), i32(-1), i32(65026), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(88208)+i32(184)), uint32(i32(179)))
-			store32(mem, uint32(i32(88208)+i32(180)), uint32(i32(180)))
-			store32(mem, uint32(i32(88208)+i32(200)), uint32(i32(86128)))
-			store32(mem, uint32(i32(88208)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(88208)+i32(232))])
-			t17 := i32(88208) + i32(196)
+			store32(mem, uint32(i32(88256)+i32(184)), uint32(i32(179)))
+			store32(mem, uint32(i32(88256)+i32(180)), uint32(i32(180)))
+			store32(mem, uint32(i32(88256)+i32(200)), uint32(i32(86176)))
+			store32(mem, uint32(i32(88256)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(88256)+i32(232))])
+			t17 := i32(88256) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(181)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(88208)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(88256)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -95171,7 +95171,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(88208)+i32(232))])
+		t21 := int32(mem[uint32(i32(88256)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
@@ -95205,7 +95205,7 @@ func (m *Module) fn987(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -95286,7 +95286,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -95334,7 +95334,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -95352,14 +95352,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(86128), v3, i32(35408), v2)
+			t22 := m._rlk_error(i32(86176), v3, i32(35446), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -95453,8 +95453,8 @@ func (m *Module) fn992(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(87160)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+87160))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(87208)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+87208))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -95463,7 +95463,7 @@ func (m *Module) fn992(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+87160, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+87208, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
@@ -95523,7 +95523,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -95557,7 +95557,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -95575,14 +95575,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(86128), v2, i32(35408), v1)
+		t17 := m._rlk_error(i32(86176), v2, i32(35446), v1)
 		v0 = t17
 	}
 l2:
@@ -95677,7 +95677,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(87164)
+	return i32(87212)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -95747,7 +95747,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(87184)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(87232)), uint32(v1))
 l0:
 	return v3
 }
@@ -95806,7 +95806,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(88208)
+		v4 = v3 + i32(88256)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -95815,7 +95815,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(88212)
+		v4 = v3 + i32(88260)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -95824,7 +95824,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(88216)
+		v4 = v3 + i32(88264)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -95833,7 +95833,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(88220)
+		v4 = v3 + i32(88268)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -95862,7 +95862,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(87184))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(87232))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -95892,7 +95892,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87164))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87212))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -95903,14 +95903,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+87180))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+87228))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+87180, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+87228, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -95930,7 +95930,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+87180))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+87228))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -95939,9 +95939,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+87176))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+87224))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+87172))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+87220))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -95960,7 +95960,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87172))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87220))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -95982,7 +95982,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+87168))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+87216))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -95993,7 +95993,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+87164))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+87212))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -96004,14 +96004,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+87180))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+87228))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+87180, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+87228, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -96031,7 +96031,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+87180))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+87228))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -96040,9 +96040,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+87176))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+87224))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+87172))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+87220))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -96075,7 +96075,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(88952)
+		t2 := m.___tls_base + i32(89000)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -96131,7 +96131,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(88952)
+		t10 := m.___tls_base + i32(89000)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -96157,13 +96157,13 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			goto l0
 		case 6:
 			store32(mem, uint64(uint32(v0))+4, uint32(i32(3)))
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+39700))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+39738))
 			store64(mem, uint64(uint32(v0))+8, uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+39708))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+39746))
 			store64(mem, uint32(v0+i32(16)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+39716))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+39754))
 			store64(mem, uint32(v0+i32(24)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39721))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+39759))
 			store64(mem, uint32(v0+i32(29)), uint64(t5))
 			goto l3
 		default:
@@ -96175,7 +96175,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(88952)
+			t8 := m.___tls_base + i32(89000)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -96224,7 +96224,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(88952)
+		t4 := m.___tls_base + i32(89000)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -96281,12 +96281,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(73408)
+	v1 = i32(73446)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(82480))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(82528))))
 		v1 = t0
 	}
 l0:
@@ -96300,29 +96300,29 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(88208)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(88208), i32(136))
-	m._redlock_lock_options_init_sized(i32(88352), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+88432, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(88256)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(88256), i32(136))
+	m._redlock_lock_options_init_sized(i32(88400), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+88480, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(44676)
+	v1 = i32(44714)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(82484))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(82532))))
 		switch t0 {
 		case 1:
-			return i32(62398)
+			return i32(62436)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(42773)
+			return i32(42811)
 		case 5:
-			return i32(39396)
+			return i32(39434)
 		default:
-			v1 = i32(41762)
+			v1 = i32(41800)
 			fallthrough
 		case 0:
 			return v1
@@ -96338,7 +96338,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(88208), v1, i32(0), i32(185))
+			t0 := m._rlk_option_parse(v0, i32(88256), v1, i32(0), i32(185))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -96348,23 +96348,23 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		if int32(i64_shr_u(i64(0x40000031f), int64(uint32(v0))))&i32(1) != 0 {
 			goto l2
 		}
-		v3 = i32(44676)
+		v3 = i32(44714)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(82484))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(82532))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(62398)
+				return i32(62436)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 				return t2
 			case 2:
-				return i32(42773)
+				return i32(42811)
 			case 5:
-				return i32(39396)
+				return i32(39434)
 			default:
-				return i32(41762)
+				return i32(41800)
 			}
 		}
 	l2:
@@ -96372,10 +96372,10 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+88384, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+88432, uint32(v2))
 			goto l9
 		l8:
-			v3 = i32(38104)
+			v3 = i32(38142)
 			t3 := m._strlen(v1)
 			mem = m.memory
 			if t3 != v2 {
@@ -96383,8 +96383,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(82488))))
-		store32(mem, uint32(t4+i32(88208)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(82536))))
+		store32(mem, uint32(t4+i32(88256)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -96424,23 +96424,23 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		if int32(i64_shr_u(i64(0x60e00000c0), v3))&i32(1) != 0 {
 			goto l0
 		}
-		v6 = i32(44676)
+		v6 = i32(44714)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(82484))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(82532))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(62398)
+				return i32(62436)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 				return t7
 			case 2:
-				return i32(42773)
+				return i32(42811)
 			case 5:
-				return i32(39396)
+				return i32(39434)
 			default:
-				return i32(41762)
+				return i32(41800)
 			}
 		}
 	l0:
@@ -96449,7 +96449,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(82488))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(82536))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -96473,33 +96473,33 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			goto l10
 		}
 	l9:
-		v6 = i32(38623)
+		v6 = i32(38661)
 		if v4 < v1 {
 			goto l1
 		}
-		v6 = i32(44676)
+		v6 = i32(44714)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(82484))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(82532))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(62398)
+				return i32(62436)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 				return t10
 			case 2:
-				return i32(42773)
+				return i32(42811)
 			case 5:
-				return i32(39396)
+				return i32(39434)
 			default:
-				return i32(41762)
+				return i32(41800)
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(82488))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(82492))))
-		memory_copy(mem, uint32(t11+i32(88208)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(82536))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(82540))))
+		memory_copy(mem, uint32(t11+i32(88256)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -96507,25 +96507,25 @@ l1:
 }
 func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	var v2, v3 int32
-	v2 = i32(44676)
+	v2 = i32(44714)
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(82484))))
+		t0 := int32(load32(mem, uint32(v3+i32(82532))))
 		switch t0 {
 		case 1:
-			return i32(62398)
+			return i32(62436)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 			return t1
 		case 5:
-			return i32(39396)
+			return i32(39434)
 		default:
-			return i32(41762)
+			return i32(41800)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(82488))))
-			t3 := t2 + i32(88208)
+			t2 := int32(load32(mem, uint32(v3+i32(82536))))
+			t3 := t2 + i32(88256)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -96539,24 +96539,24 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 }
 func (m *Module) XsetFunction(v0 int32) int32 {
 	var v1, v2 int32
-	v1 = i32(44676)
+	v1 = i32(44714)
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(82484))))
+		t0 := int32(load32(mem, uint32(v2+i32(82532))))
 		switch t0 {
 		case 1:
-			return i32(62398)
+			return i32(62436)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(80640)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(80688)+v0*i32(60)))+56))
 			return t1
 		case 2:
-			return i32(42773)
+			return i32(42811)
 		default:
-			return i32(41762)
+			return i32(41800)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(82488))))
-			mem[uint32(t2+i32(88208))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(82536))))
+			mem[uint32(t2+i32(88256))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -96575,7 +96575,7 @@ func (m *Module) XmessageOption(v0 int32) int32 {
 		if v2 != i32(24) {
 			goto l0
 		}
-		t2 := m._rlk_reason_about(v0, i32(31964))
+		t2 := m._rlk_reason_about(v0, i32(32002))
 		p3 := i32(-1)
 		if t2 != 0 {
 			p3 = i32(24)
@@ -96602,7 +96602,7 @@ func (m *Module) XmessageReason(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t3 := m._rlk_reason_about(v0, i32(31964))
+		t3 := m._rlk_reason_about(v0, i32(32002))
 		v0 = t3
 	}
 l1:
@@ -96741,7 +96741,7 @@ func (m *Module) Xresolved(v0, v1, v2 int32) {
 				goto l2
 			}
 			store32(mem, uint32(v3), uint32(v1))
-			_ = m._snprintf(v0+i32(1036), i32(128), i32(35408), v3)
+			_ = m._snprintf(v0+i32(1036), i32(128), i32(35446), v3)
 			mem = m.memory
 			t5 := v0 + i32(1164)
 			var p6 int32
@@ -96787,7 +96787,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(83124) {
+			if v0 != i32(83172) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -96850,7 +96850,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(83120)))
+	store32(m.memory, uint32(v0), uint32(i32(83168)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -96882,7 +96882,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(69708), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(69746), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -96958,7 +96958,7 @@ func (m *Module) _rlk_tls_end(v0 int32) {
 		}
 	l1:
 		store32(m.memory, uint32(v1), uint32(v1+i32(16)))
-		_ = m._snprintf(v0+i32(154), i32(65), i32(35408), v1)
+		_ = m._snprintf(v0+i32(154), i32(65), i32(35446), v1)
 		t8 := m._strlen(v1 + i32(16))
 		v3 = v1 + i32(16) + t8
 		t9 := int32(m.memory[uint64(uint32(v3))+1])
@@ -97001,27 +97001,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88448))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88496))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88452))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88500))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(85968), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(86016), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88452))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88500))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(88452)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(88500)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+88452))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+88500))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -97029,7 +97029,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+88452, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+88500, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -97053,12 +97053,12 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88452))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88500))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
-		m._rlk_timer_stop(t5+i32(376), i32(85968))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
+		m._rlk_timer_stop(t5+i32(376), i32(86016))
 	}
 }
 func (m *Module) fn1083(v0 int32, v1 int64) {
@@ -97067,18 +97067,18 @@ func (m *Module) fn1083(v0 int32, v1 int64) {
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+88448))
-	store32(mem, uint64(uint32(i32(0)))+88448, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+87156))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+88496))
+	store32(mem, uint64(uint32(i32(0)))+88496, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+87204))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88452))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88500))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88448))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88496))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -97094,7 +97094,7 @@ func (m *Module) fn1083(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+88448))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+88496))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -97158,7 +97158,7 @@ func (m *Module) fn1083(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+88448))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+88496))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -97238,74 +97238,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(351184)
+		v2 = t2 - i32(0x55c00)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+88928))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+88976))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+88940, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+88932, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+88988, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+88980, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+88928, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+88976, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+88996, uint32(i32(0)))
 			store32(mem, uint64(uint32(i32(0)))+88948, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+88900, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+88908, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+88904, uint32(i32(351184)))
-		store32(mem, uint64(uint32(i32(0)))+88472, uint32(i32(351184)))
-		store32(mem, uint64(uint32(i32(0)))+88492, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+88488, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+88956, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(0x55c00)))
+		store32(mem, uint64(uint32(i32(0)))+88520, uint32(i32(0x55c00)))
+		store32(mem, uint64(uint32(i32(0)))+88540, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+88536, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(88516)
-			v4 = v3 + i32(88504)
+			t4 := v3 + i32(88564)
+			v4 = v3 + i32(88552)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(88496)
+			v5 = v3 + i32(88544)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(88508)), uint32(v5))
-			t6 := v3 + i32(88524)
-			v5 = v3 + i32(88512)
+			store32(mem, uint32(v3+i32(88556)), uint32(v5))
+			t6 := v3 + i32(88572)
+			v5 = v3 + i32(88560)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(88532)
-			v4 = v3 + i32(88520)
+			t7 := v3 + i32(88580)
+			v4 = v3 + i32(88568)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(88528)), uint32(v4))
+			store32(mem, uint32(v3+i32(88576)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(351184)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(351184)) & i32(15)
+		if (i32(0x55c00)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(0x55c00)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(351184) + v3
+		v4 = i32(0x55c00) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
-		store32(mem, uint64(uint32(i32(0)))+88484, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+88468, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+88480, uint32(v4))
-		store32(mem, uint64(uint32(i32(351184)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+88992))
+		store32(mem, uint64(uint32(i32(0)))+88532, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+88516, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+88528, uint32(v4))
+		store32(mem, uint64(uint32(i32(0x55c00)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -97318,7 +97318,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -97348,7 +97348,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(88760))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(88808))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -97432,7 +97432,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(88760))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(88808))))
 						v3 = t77
 					}
 				l29:
@@ -97477,7 +97477,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -97522,7 +97522,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -97536,7 +97536,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -97547,7 +97547,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -97555,7 +97555,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -97574,7 +97574,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(88760))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(88808))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -97631,7 +97631,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -97689,17 +97689,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(88504))))
+								t26 := int32(load32(mem, uint32(v0+i32(88552))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(88496)
+								v0 = v0 + i32(88544)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+88456, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+88504, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -97720,8 +97720,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(88496)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+								v2 = v8<<3 + i32(88544)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 								v4 = t31
 								{
 									{
@@ -97730,7 +97730,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+88456, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+88504, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -97745,25 +97745,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+88476, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+88464, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+88524, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+88512, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(88504))))
+					t14 := int32(load32(mem, uint32(v0+i32(88552))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(88496)
+						v0 = v0 + i32(88544)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+88456, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+88504, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -97780,27 +97780,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+88928))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+88976))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+88984))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+88940, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+88932, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+88928, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store64(mem, uint64(uint32(i32(0)))+88988, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+88980, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+88976, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+88996, uint32(i32(0)))
 							store32(mem, uint64(uint32(i32(0)))+88948, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+88900, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -97813,13 +97813,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+88896))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+88888))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -97831,23 +97831,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+88900])
+									t106 := int32(mem[uint64(uint32(i32(0)))+88948])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(88904)
+												v3 = i32(88952)
 											l51:
 												{
 													{
@@ -97878,7 +97878,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+88932))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+88980))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -97894,12 +97894,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+88896))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+88888))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -97941,7 +97941,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+88984))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -97967,23 +97967,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+88468, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+88480, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+88516, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+88528, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -97992,8 +97992,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+88464, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+88476, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+88512, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+88524, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -98002,8 +98002,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+88476, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+88464, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+88524, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+88512, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -98014,8 +98014,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+88900))
-				store32(mem, uint64(uint32(i32(0)))+88900, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+88948))
+				store32(mem, uint64(uint32(i32(0)))+88948, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -98042,24 +98042,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+88888))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+88888, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+88936, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+88892))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+88940))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+88892, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+88940, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -98069,33 +98069,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+88472, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+88520, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+88908, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+88904, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+88488, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+88928))
-					store32(mem, uint64(uint32(i32(0)))+88492, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+88916, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+88956, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+88952, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+88536, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+88976))
+					store32(mem, uint64(uint32(i32(0)))+88540, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+88964, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(88516)
-						v4 = v3 + i32(88504)
+						t136 := v3 + i32(88564)
+						v4 = v3 + i32(88552)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(88496)
+						v5 = v3 + i32(88544)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(88508)), uint32(v5))
-						t138 := v3 + i32(88524)
-						v5 = v3 + i32(88512)
+						store32(mem, uint32(v3+i32(88556)), uint32(v5))
+						t138 := v3 + i32(88572)
+						v5 = v3 + i32(88560)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(88532)
-						v4 = v3 + i32(88520)
+						t139 := v3 + i32(88580)
+						v4 = v3 + i32(88568)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(88528)), uint32(v4))
+						store32(mem, uint32(v3+i32(88576)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -98112,14 +98112,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
-					store32(mem, uint64(uint32(i32(0)))+88484, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+88468, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+88480, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+88992))
+					store32(mem, uint64(uint32(i32(0)))+88532, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+88516, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+88528, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(88904)
+				v3 = i32(88952)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -98146,16 +98146,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
-						store32(mem, uint64(uint32(i32(0)))+88484, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+88468, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+88480, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+88992))
+						store32(mem, uint64(uint32(i32(0)))+88532, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+88516, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+88528, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -98169,18 +98169,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+88472, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+88520, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(88904)
+			v3 = i32(88952)
 			{
 				{
 				l73:
@@ -98220,7 +98220,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -98238,7 +98238,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(88496)
+												v0 = v8<<3 + i32(88544)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -98257,8 +98257,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-													store32(mem, uint64(uint32(i32(0)))+88456, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+													store32(mem, uint64(uint32(i32(0)))+88504, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -98326,7 +98326,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(88760)
+													v3 = v4<<2 + i32(88808)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -98335,8 +98335,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-													store32(mem, uint64(uint32(i32(0)))+88460, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+													store32(mem, uint64(uint32(i32(0)))+88508, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -98401,9 +98401,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(88760)
+										v4 = v3<<2 + i32(88808)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -98439,7 +98439,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+88460, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+88508, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -98447,17 +98447,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(88496)
+									v3 = v4<<3 + i32(88544)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+88456, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+88504, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -98472,25 +98472,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+88476, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+								store32(mem, uint64(uint32(i32(0)))+88524, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+88464, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+88512, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+88480, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+							store32(mem, uint64(uint32(i32(0)))+88528, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+88468, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+88516, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(88904)
+				v3 = i32(88952)
 			l78:
 				{
 					{
@@ -98527,18 +98527,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+88944))
-							store32(mem, uint64(uint32(i32(0)))+88484, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+88468, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+88480, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+88912))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+88992))
+							store32(mem, uint64(uint32(i32(0)))+88532, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+88516, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+88528, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+88960))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+88904))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+88952))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+88912, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+88908, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+88904, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+88916, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+88960, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+88956, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+88952, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+88964, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -98579,9 +98579,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(88760)
+								v5 = v3<<2 + i32(88808)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -98617,7 +98617,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+88460, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+88508, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -98625,17 +98625,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(88496)
+							v3 = v5<<3 + i32(88544)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+88456, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+88504, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -98678,26 +98678,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+88468, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+88480, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+88516, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+88528, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -98709,7 +98709,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(88760)
+				v3 = v5<<2 + i32(88808)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -98719,7 +98719,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+88460, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+88508, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -98777,17 +98777,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(88496)
+		v3 = v4<<3 + i32(88544)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+88456, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+88504, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -98822,7 +98822,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(88760)
+		v5 = v3<<2 + i32(88808)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -98830,7 +98830,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+88460, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+88508, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -98888,7 +98888,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(88760)
+				v3 = v5<<2 + i32(88808)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -98897,7 +98897,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+88460, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+88508, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -98955,15 +98955,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(88496)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+		v2 = v8<<3 + i32(88544)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+88456, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+88504, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -98977,8 +98977,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+88476, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+88464, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+88524, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+88512, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -99012,7 +99012,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -99020,7 +99020,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -99028,7 +99028,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+88464, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+88512, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -99098,7 +99098,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(88760)
+								v2 = v4<<2 + i32(88808)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -99107,8 +99107,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-								store32(mem, uint64(uint32(i32(0)))+88460, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+								store32(mem, uint64(uint32(i32(0)))+88508, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -99148,7 +99148,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(88496)
+					v6 = v5<<3 + i32(88544)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -99167,8 +99167,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-						store32(mem, uint64(uint32(i32(0)))+88456, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+						store32(mem, uint64(uint32(i32(0)))+88504, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -99187,9 +99187,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -99201,7 +99201,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(88496)
+							v6 = v5<<3 + i32(88544)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -99220,8 +99220,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-								store32(mem, uint64(uint32(i32(0)))+88456, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+								store32(mem, uint64(uint32(i32(0)))+88504, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -99234,7 +99234,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -99289,7 +99289,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(88760)
+								v2 = v4<<2 + i32(88808)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -99298,8 +99298,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-								store32(mem, uint64(uint32(i32(0)))+88460, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+								store32(mem, uint64(uint32(i32(0)))+88508, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -99337,32 +99337,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+88464, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+88512, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+88476, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+				store32(mem, uint64(uint32(i32(0)))+88524, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+88464, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+88512, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+88480, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+			store32(mem, uint64(uint32(i32(0)))+88528, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+88468, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+88516, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+88464, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+88476, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+88512, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+88524, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -99374,17 +99374,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(88496)
+		v0 = v2<<3 + i32(88544)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+88456, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+88504, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -99419,10 +99419,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(88760)
+		v4 = v2<<2 + i32(88808)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -99430,7 +99430,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+88460, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+88508, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -99476,13 +99476,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+88488))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+88536))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+88488, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+88536, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -99544,9 +99544,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -99567,7 +99567,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(88496)
+													v8 = v11<<3 + i32(88544)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -99586,8 +99586,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-														store32(mem, uint64(uint32(i32(0)))+88456, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+														store32(mem, uint64(uint32(i32(0)))+88504, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -99600,7 +99600,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -99655,7 +99655,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(88760)
+														v1 = v5<<2 + i32(88808)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -99664,8 +99664,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-														store32(mem, uint64(uint32(i32(0)))+88460, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+														store32(mem, uint64(uint32(i32(0)))+88508, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -99720,7 +99720,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -99749,20 +99749,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+88476, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+88464, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+88524, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+88512, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+88480, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+88528, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+88468, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+88516, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -99786,7 +99786,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+88936))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+88984))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -99824,7 +99824,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -99849,7 +99849,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -99858,7 +99858,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+88464, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+88512, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -99873,7 +99873,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -99928,7 +99928,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(88760)
+								v3 = v4<<2 + i32(88808)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -99937,8 +99937,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-								store32(mem, uint64(uint32(i32(0)))+88460, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+								store32(mem, uint64(uint32(i32(0)))+88508, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -99978,7 +99978,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(88496)
+					v6 = v5<<3 + i32(88544)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -99989,8 +99989,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-					store32(mem, uint64(uint32(i32(0)))+88456, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+					store32(mem, uint64(uint32(i32(0)))+88504, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -100012,9 +100012,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+88480))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+88528))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -100026,7 +100026,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(88496)
+								v6 = v5<<3 + i32(88544)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -100045,8 +100045,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
-									store32(mem, uint64(uint32(i32(0)))+88456, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
+									store32(mem, uint64(uint32(i32(0)))+88504, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -100059,7 +100059,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+88472))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+88520))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -100114,7 +100114,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(88760)
+									v3 = v4<<2 + i32(88808)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -100123,8 +100123,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
-									store32(mem, uint64(uint32(i32(0)))+88460, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
+									store32(mem, uint64(uint32(i32(0)))+88508, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -100162,32 +100162,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+88464, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+88512, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+88476, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+88464))
+					store32(mem, uint64(uint32(i32(0)))+88524, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+88512))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+88464, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+88512, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+88480, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+88468))
+				store32(mem, uint64(uint32(i32(0)))+88528, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+88516))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+88468, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+88516, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+88476))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+88524))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+88464, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+88476, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+88512, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+88524, uint32(i32(0)))
 				return
 			}
 		}
@@ -100200,17 +100200,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(88496)
+		v1 = v3<<3 + i32(88544)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+88456))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+88504))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+88456, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+88504, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -100245,9 +100245,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(88760)
+		v4 = v3<<2 + i32(88808)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+88460))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+88508))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -100255,7 +100255,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+88460, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+88508, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -100321,7 +100321,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -100337,7 +100337,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -100358,7 +100358,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -100414,7 +100414,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(83132))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(83180))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -100435,7 +100435,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -100461,13 +100461,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+88956))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+89004))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+88964))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89012))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+88960))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -100487,8 +100487,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+88964, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+88960, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+89012, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+89008, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -100524,10 +100524,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+88956))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+89004))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+88956, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+88960))
+				store32(mem, uint64(uint32(i32(0)))+89004, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -100545,15 +100545,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88956))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89004))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88964))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89012))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88960))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -100636,12 +100636,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+88956))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89004))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88960))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -100725,7 +100725,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(64363)
+			p12 := i32(64401)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -100734,7 +100734,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -100811,7 +100811,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -100834,7 +100834,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -100853,7 +100853,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -100874,13 +100874,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(88968), i32(88972), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(89016), i32(89020), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+88972))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(88968), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+89020))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(89016), t2)
 		v4 = t3
 	}
 l1:
@@ -100889,10 +100889,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+88968))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+89016))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -100910,13 +100910,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(88968), i32(88972), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(89016), i32(89020), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+88972))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(88968), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+89020))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(89016), t2)
 		v3 = t3
 	}
 l1:
@@ -100925,10 +100925,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+88968))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+89016))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -100993,7 +100993,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86000))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86048))
 	if t0 != i32(-1) {
 		return
 	}
@@ -101015,7 +101015,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+86000, uint32(i32(88976)))
+			store32(m.memory, uint64(uint32(i32(0)))+86048, uint32(i32(89024)))
 			goto l2
 		}
 	l1:
@@ -101052,43 +101052,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+86000, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+86048, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86000))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86048))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+86000, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+86048, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86000))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+86048))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89004))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89052))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(88980)
-		store32(mem, uint64(uint32(i32(0)))+89004, uint32(i32(88980)))
+		v1 = i32(89028)
+		store32(mem, uint64(uint32(i32(0)))+89052, uint32(i32(89028)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(84720))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(84768))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(83160), t3)
+	t4 := ___lctrans(t2+i32(83208), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -101299,7 +101299,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -101725,9 +101725,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+86000))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+86048))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+86000, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+86048, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -101767,7 +101767,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+86000))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+86048))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -101908,22 +101908,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89056))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89008))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89056))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+86120))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+86168))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+86120))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+86168))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -102238,7 +102238,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -102248,14 +102248,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+88952, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+89000, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -102290,7 +102290,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -102311,7 +102311,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -102339,7 +102339,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -102349,7 +102349,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -102479,7 +102479,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -102489,7 +102489,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -102605,13 +102605,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(50333), v3, i32(4))
+			t2 := m._memchr(i32(50330), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -102710,7 +102710,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(50333), t0, i32(4))
+		t1 := m._memchr(i32(50330), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -102731,12 +102731,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(89012)
+	return i32(89060)
 }
 func ___ofl_unlock() {
 }
@@ -103569,7 +103569,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(84815))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(84863))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -103648,7 +103648,7 @@ l7:
 											v35 = -v35
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27190)
+											v38 = i32(27228)
 											goto l104
 										l103:
 											if v30&i32(2048) == 0 {
@@ -103656,13 +103656,13 @@ l7:
 											}
 											v36 = i32(1)
 											v37 = i32(0)
-											v38 = i32(27193)
+											v38 = i32(27231)
 											goto l104
 										l105:
 											v36 = v30 & i32(1)
-											p123 := i32(27191)
+											p123 := i32(27229)
 											if v36 != 0 {
-												p123 = i32(27196)
+												p123 = i32(27234)
 											}
 											v38 = p123
 											var p124 int32
@@ -104500,7 +104500,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(64363), i32(1), v0)
+															_ = m.___fwritex(i32(64401), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -104671,7 +104671,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(64363), i32(1), v0)
+															_ = m.___fwritex(i32(64401), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -104829,13 +104829,13 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(53219)
+												p137 := i32(53216)
 												if v20 != 0 {
-													p137 = i32(40018)
+													p137 = i32(40056)
 												}
-												p138 := i32(55007)
+												p138 := i32(55004)
 												if v20 != 0 {
-													p138 = i32(41877)
+													p138 = i32(41915)
 												}
 												p139 := p138
 												if v35 != v35 {
@@ -104913,13 +104913,13 @@ l7:
 										t83 := int64(load64(mem, uint64(uint32(v5))+56))
 										mem[uint64(uint32(v5))+55] = byte(t83)
 										v23 = i32(0)
-										v32 = i32(27180)
+										v32 = i32(27218)
 										v26 = i32(1)
 										v21 = v7
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+88952))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+89000))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -104930,7 +104930,7 @@ l7:
 										goto l50
 									case 52:
 										v23 = i32(0)
-										v32 = i32(27180)
+										v32 = i32(27218)
 										t50 := int64(load64(mem, uint64(uint32(v5))+56))
 										v33 = t50
 										goto l62
@@ -104979,7 +104979,7 @@ l7:
 										fallthrough
 									case 23, 55:
 										v23 = i32(0)
-										v32 = i32(27180)
+										v32 = i32(27218)
 										{
 											t59 := int64(load64(mem, uint64(uint32(v5))+56))
 											v33 = t59
@@ -104989,7 +104989,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(85344))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(85392))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -105004,7 +105004,7 @@ l7:
 												if v30&i32(8) == 0 {
 													goto l71
 												}
-												v32 = v31>>4 + i32(27180)
+												v32 = v31>>4 + i32(27218)
 												v23 = i32(2)
 												goto l71
 											}
@@ -105037,7 +105037,7 @@ l7:
 										}
 									l73:
 										v23 = i32(0)
-										v32 = i32(27180)
+										v32 = i32(27218)
 										if v30&i32(8) == 0 {
 											goto l71
 										}
@@ -105060,7 +105060,7 @@ l7:
 											v33 = i64(0) - v33
 											store64(mem, uint64(uint32(t67))+56, uint64(v33))
 											v23 = i32(1)
-											v32 = i32(27180)
+											v32 = i32(27218)
 											goto l62
 										}
 									l75:
@@ -105068,13 +105068,13 @@ l7:
 											goto l76
 										}
 										v23 = i32(1)
-										v32 = i32(27181)
+										v32 = i32(27219)
 										goto l62
 									l76:
 										v23 = v30 & i32(1)
-										p68 := i32(27180)
+										p68 := i32(27218)
 										if v23 != 0 {
-											p68 = i32(27182)
+											p68 = i32(27220)
 										}
 										v32 = p68
 									}
@@ -105175,7 +105175,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(64981)
+							p87 := i32(65019)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -105193,7 +105193,7 @@ l7:
 						mem = m.memory
 						v26 = t91
 						v20 = t89 + v26
-						v32 = i32(27180)
+						v32 = i32(27218)
 						if v24 > i32(-1) {
 							goto l83
 						}
@@ -105391,7 +105391,7 @@ l7:
 			}
 		l50:
 			v23 = i32(0)
-			v32 = i32(27180)
+			v32 = i32(27218)
 			v20 = v17
 			v29 = v30
 			v26 = v24
@@ -105618,7 +105618,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -105729,7 +105729,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(85344))])
+			t364 := int32(mem[uint32(v21+i32(85392))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -105994,7 +105994,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -106201,7 +106201,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(73263), i32(86008))
+	_ = m._fputs(i32(73301), i32(86056))
 	_abort()
 	panic("unreachable")
 }
@@ -106236,7 +106236,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -106531,7 +106531,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(85361))])
+						t18 := int32(mem[uint32(v5+i32(85409))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -106567,7 +106567,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(85361))])
+					t23 := int32(mem[uint32(v5+i32(85409))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -106583,7 +106583,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -106672,7 +106672,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -106687,7 +106687,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(85361))])
+					t35 := int32(mem[uint32(v5+i32(85409))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -106717,7 +106717,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(85361))])
+						t41 := int32(mem[uint32(v5+i32(85409))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -106763,7 +106763,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(85361))])
+					t48 := int32(mem[uint32(v5+i32(85409))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -106778,11 +106778,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(85617))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(85665))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(85361))])
+					t52 := int32(mem[uint32(v5+i32(85409))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -106812,7 +106812,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(85361))])
+						t58 := int32(mem[uint32(v5+i32(85409))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -106858,7 +106858,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(85361))])
+					t64 := int32(mem[uint32(v5+i32(85409))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -106870,7 +106870,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(85361))])
+			t66 := int32(mem[uint32(v5+i32(85409))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -106895,12 +106895,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(85361))])
+				t71 := int32(mem[uint32(v5+i32(85409))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -106927,14 +106927,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -107152,7 +107152,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -107460,7 +107460,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -107779,7 +107779,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -107817,14 +107817,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -107893,12 +107893,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(85592))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(85640))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(85632))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(85680))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -107946,7 +107946,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(85632))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(85680))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -108346,7 +108346,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -108637,7 +108637,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -108717,14 +108717,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -110001,7 +110001,7 @@ l3:
 	return v6
 }
 func (m *Module) fn1170() {
-	_ = m._fputs(i32(73263), i32(86008))
+	_ = m._fputs(i32(73301), i32(86056))
 	_abort()
 	panic("unreachable")
 }
@@ -112700,7 +112700,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(89024)
+	p1 := i32(89072)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -112749,7 +112749,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+88980))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+89028))
 				if t6 != 0 {
 					goto l6
 				}
@@ -112761,7 +112761,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(85664))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(85712))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -112801,7 +112801,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -112835,7 +112835,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88980))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89028))
 		if t0 != 0 {
 			goto l2
 		}
@@ -112843,7 +112843,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -112875,7 +112875,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+88952, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+89000, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -113340,4 +113340,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  return {0, left == -1 and '-1 0 1' or '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\nlocal function slot_has_stayed()\n  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif in_cluster and not is_this_server(ARGV[4], epoch) then\n  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then\n  redis.call('SET', KEYS[1], text)\n  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\nend\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00its master %.*s%s: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00e312fa76cc1f379048eda902bb0473d40dd7dcbe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00596e277184a78aa9c92c65b8b05a9503e61eda0d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x0039b9286d6ef441d0a6f55f8a979abcfb1870026c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0071238cba2ab00e7b74bd5394c44f70fd2c8d6983\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x005a8e27d9def308de987549c405743aae76f44641\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00R\xa0\x00\x00\x01\x00\x00\x00;h\x00\x009\x00\x00\x00\x9d\x83\x00\x00:\x00\x00\x00*\x1d\x01\x00;\x00\x00\x00ʿ\x00\x00<\x00\x00\x00n\xb2\x00\x00=\x00\x00\x00\xbf\x9b\x00\x00>\x00\x00\x00\xe1u\x00\x001\x00\x00\x00g\xa3\x00\x002\x00\x00\x00:\x9e\x00\x00!\x00\x00\x00;}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\xed\x1c\x01\x00\x19\x00\x00\x00\x9d\xcf\x00\x00\x1b\x00\x00\x00\xe4\xc0\x00\x00$\x00\x00\x00\x94\x91\x00\x00%\x00\x00\x00\xc6v\x00\x00&\x00\x00\x00\x82\x92\x00\x006\x00\x00\x00\x98\xb2\x00\x007\x00\x00\x00Л\x00\x004\x00\x00\x00ڛ\x00\x003\x00\x00\x00\xae\x9b\x00\x005\x00\x00\x00\xfb\xc4\x00\x00\x1e\x00\x00\x00\xee\x93\x00\x00 \x00\x00\x00\xc2s\x00\x00\"\x00\x00\x00\x99\x92\x00\x00#\x00\x00\x00\ng\x00\x00\n\x00\x00\x00\xf2\xa3\x00\x00\a\x00\x00\x00\xc8m\x00\x00\v\x00\x00\x00\xb0\xe4\x00\x00\f\x00\x00\x00:\xa6\x00\x00\r\x00\x00\x00\b\xa6\x00\x00\r\x00\x00\x00\xbe\xe0\x00\x00\x0e\x00\x00\x00\xaa\x8a\x00\x00\x0e\x00\x00\x00\xd0\xdf\x00\x00\x0f\x00\x00\x00\x8a\xbf\x00\x00\x0f\x00\x00\x00&g\x00\x008\x00\x00\x00\x83\x90\x00\x00\t\x00\x00\x008s\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x8b\xbd\x00\x00\x02\x00\x00\x00x\xbd\x00\x00\x02\x00\x00\x00\xfc\xb1\x00\x00\x03\x00\x00\x00{\xc0\x00\x00\x04\x00\x00\x00\xb5\xb2\x00\x00\x05\x00\x00\x00\xa2l\x00\x00\x05\x00\x00\x00\xd4\x7f\x00\x00\x06\x00\x00\x00վ\x00\x00\x10\x00\x00\x00\xba\xbc\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x1fn\x00\x00\x01\x00\x00\x00\xb6\x9e\x00\x00Aq\x00\x00\x00\x00\x00\x00qr\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00k\x9e\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00}q\x00\x00\x91\xa6\x00\x00\x00\x00\x00\x00\xfa\xbc\x00\x00\xd0\xd0\x00\x00\x00\x00\x00\x00\x18\xa5\x00\x00\x8b\xd2\x00\x00\x00\x00\x00\x00\x9e\xbd\x00\x00\b\xd1\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00P\xaf\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\xf0\x9e\x00\x00#\x94\x00\x00\x10\xf8\x00\x00\b\x00\x00\x00\xbb\x9f\x00\x00#\x94\x00\x00\xb9\xfa\x00\x00\x10\x00\x00\x00W\x9f\x00\x00#\x94\x00\x00n\xf8\x00\x00\x18\x00\x00\x00ܞ\x00\x00#\x94\x00\x00\x8f\xf9\x00\x00 \x00\x00\x00\xa3\x9f\x00\x00#\x94\x00\x00\x13\xf9\x00\x00(\x00\x00\x00C\x9f\x00\x00#\x94\x00\x00\xae\xf9\x00\x000\x00\x00\x00,\x9f\x00\x00#\x94\x00\x00\xab\xf7\x00\x008\x00\x00\x00\x0fs\x00\x00ڲ\x00\x00E\xf8\x00\x00@\x00\x00\x00ww\x00\x00ڲ\x00\x00g\xfa\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x80(\x01\x00.\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\xb9\x00\x00P\xcf\x00\x00\xdei\x00\x00\xe9i\x00\x00\xc9\x19\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Q\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x000\x0f\x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00j\x1e\x00\x00\xb0)\x00\x00\xa5)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00{\xcd\x00\x00\x15\x00\x00\x00J\xd5\x00\x00\x17\x00\x00\x00\xb1\xd0\x00\x00\x19\x00\x00\x00#\xd5\x00\x00\x19\x00\x00\x002\xc7\x00\x00\x1f\x00\x00\x00\xcf\xcf\x00\x00\x1f\x00\x00\x00\xbb\xd6\x00\x00'\x00\x00\x00\xd7\xd6\x00\x00)\x00\x00\x00\xb8\xd0\x00\x00*\x00\x00\x00Z\xce\x00\x00+\x00\x00\x005\xcd\x00\x00/\x00\x00\x00,\xde\x00\x000\x00\x00\x00;\xd5\x00\x00-\x00\x00\x00\xda\xcf\x00\x00-\x00\x00\x00\xc3\xcf\x00\x00-\x00\x00\x00\xe3\xd6\x00\x00,\x00\x00\x00\x94\xb9\x00\x00\x1c\x00\x00\x00\xf2\xb4\x00\x00\x13\x00\x00\x00Yw\x00\x00\x14\x00\x00\x00\xaa\xb6\x00\x00\x16\x00\x00\x00\xafs\x00\x00\x18\x00\x00\x00\x95\xb6\x00\x00\x18\x00\x00\x00+\xa3\x00\x00(\x00\x00\x00\xbe\xb4\x00\x00.\x00\x00\x00\x1a\xb3\x00\x00\x1d\x00\x00\x00\x1ch\x00\x000\x00\x00\x00\xe5\x98\x00\x00-\x00\x00\x00ʹ\x00\x00-\x00\x00\x00\x8c\xb4\x00\x00-\x00\x00\x00\x8b\x8a\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x88\x98\x00\x00\x88\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\xa7\x00\x00§\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x88\x98\x00\x00\x88\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00(t\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaas\x00\x00\xfe\x9d\x00\x00§\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaas\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x88\x98\x00\x00\x88\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaas\x00\x00\xf6\x9d\x00\x00\xb9\xa7\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x12\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\xd6i\x00\x00\xf1\xc0\x00\x00§\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xa0\x00\x00\x00\x00\x00\x00(t\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\xd6i\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00§\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa1s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb9\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf1\xc0\x00\x00\xa7\xa7\x00\x00\x00\x00\x00\x00\xaas\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\vv\x00\x00\vv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\xd6i\x00\x00\xf1\xc0\x00\x00§\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\vv\x00\x00\vv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xa7\x00\x00H\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00H\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x9f\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa7\xa7\x00\x00\xf1\xc0\x00\x00\x00\x00\x00\x00\x12\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\vv\x00\x00\vv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\xa7\xa7\x00\x00H\x9d\x00\x00(t\x00\x00\x00\x00\x00\x00\x12\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\vv\x00\x00\vv\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfe\x9d\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\f\x9c\x00\x00V\x9c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00J\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb8\x93\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaas\x00\x00\v\xa9\x00\x00\xa7\xe3\x00\x00P-\x01\x00\x18\x00\x00\x002\xe5\x00\x00`\xb6\x00\x00\xb0-\x01\x00\x0e\x00\x00\x002<\x00\x00~\xe3\x00\x00\xe8-\x01\x00!\x00\x00\x00\xbb)\x00\x00J\xc2\x00\x00l.\x01\x00\n\x00\x00\x00JD\x00\x00!\xc2\x00\x00\x94.\x01\x00\x0e\x00\x00\x00Z\x04\x00\x007\xb6\x00\x00\xcc.\x01\x00\x02\x00\x00\x00t\x1e\x00\x00\x84\xe2\x00\x00\xd4.\x01\x00\r\x00\x00\x00\x03\x11\x01\x00,\xe3\x00\x00\b/\x01\x00\x1e\x00\x00\x00x\x18\x00\x00u\xc3\x00\x00\x80/\x01\x00 \x00\x00\x00\xcb:\x00\x00L\xc3\x00\x00\x000\x01\x00\b\x00\x00\x00T,\x00\x00\x03\xe3\x00\x00 0\x01\x00\v\x00\x00\x00\xe3\xe7\x00\x00\xad\xe2\x00\x00L0\x01\x00\n\x00\x00\x00͊\x00\x00\xc9\xe4\x00\x00t0\x01\x00\x19\x00\x00\x00\x10.\x00\x00U\xe3\x00\x00\xd80\x01\x00J\x00\x00\x00=\n\x00\x00s\xc2\x00\x00\x002\x01\x00R\x00\x00\x00,\xe9\x00\x00\xda\xe2\x00\x00H3\x01\x00\x11\x00\x00\x00\xa6\xec\x00\x00\x0e\xb6\x00\x00\x8c3\x01\x00(\x00\x00\x00\x85\xb7\x00\x00\xfd\xeb\x00\x00,4\x01\x00\x05\x00\x00\x00Q\xff\x00\x00t\xc4\x00\x00@4\x01\x00\x0e\x00\x00\x00\x00'\x00\x00[\xe2\x00\x00x4\x01\x00\v\x00\x00\x00H!\x00\x00\xf2\xe4\x00\x00\xa44\x01\x00\x1f\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9\xf6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf5\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xc4\xf4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6\xf4\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xce\xf4\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00}\xf7\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00j\xf7\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00Y\xf7\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xe2\xf6\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xb9\x93\x00\x00\xbb\xe4\x00\x00\x00\xe4\x00\x00\x00\x00\x00\x00\xc0\x1e\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xaa\x00\x00\x00\x00\x00\x00\x00\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\xa1\x00\x00\xc0\x1e\x01\x00\x00\x00\x00\x001\x9e\x00\x00\x8e\xbc\x00\x00\x00\x00\x00\x001\x9e\x00\x00\x12\x94\x00\x00\x01\x00\x00\x001\x9e\x00\x00n\xaf\x00\x00\x01\x00\x00\x001\x9e\x00\x00'}\x00\x00\x01\x00\x00\x00\xb9\x93\x00\x005\x83\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xd9|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00m\x8a\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00H\xc3\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00~\xb7\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xf4\x9d\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00}\x9b\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00^\xa5\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00I\xa2\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00o\x8a\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf9\xc2\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xcai\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\xd09\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xd59\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00:\xd3\x00\x00v\xd3\x00\x00ޜ\x00\x00\xb1\xae\x00\x00_\x9c\x00\x00\xe5\x92\x00\x00\xadq\x00\x00\xe6q\x00\x00˧\x00\x00\xdcm\x00\x00\xe7|\x00\x00\xc0g\x00\x00Rl\x00\x00\xa8\xdf\x00\x00X\xa6\x00\x00\xeb\xae\x00\x00\x86\x9a\x00\x00\xb7\xd2\x00\x00\xc1z\x00\x00p\xb0\x00\x00\xac\xb0\x00\x00\xdb\xc7\x00\x00\xd6\xd3\x00\x00v\xce\x00\x00'\x19\x01\x00-\x95\x00\x00\x8ar\x00\x00\xf8\xd3\x00\x00l\xd4\x00\x00[\xd4\x00\x00\xf7\xc0\x00\x00\x8a\xbb\x00\x00lg\x00\x00%\x97\x00\x00\xdfy\x00\x00\xf5C\x00\x009\x93\x00\x00\xa1\xc4\x00\x00\xa5\x92\x00\x00K\xa2\x00\x00\x03C\x00\x00\xd5\xf3\x00\x00\x00\x00\x00\x00\xa4\xb9\x00\x00\xad\xd3\x00\x00ܹ\x00\x00ܹ\x00\x00ܹ\x00\x00ܹ\x00\x00\xf0\x7f\x00\x00\xf0\x7f\x00\x00\xa5h\x00\x00\xf0\x7f\x00\x00\x88h\x00\x00E\x90\x00\x00\xf6\xba\x00\x00nz\x00\x00\xb6\x91\x00\x00I\x95\x00\x00\a\x1a\x01\x00\xf0\x7f\x00\x00\x00\x00\x00\x00\xedt\x00\x00\xf8t\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\xb0\x00\x00\b\xc5\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4\xaf\x00\x00\x16n\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe7\xaf\x00\x00\xb8g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\xb0\x00\x00R\xb0\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xac{\x00\x00\x10\x9e\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x8f\xec\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0{\x00\x00\x14\x9e\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\x9b{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00m{\x00\x00\x92k\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b\xaf\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8\xa6\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00)\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00w\xec\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6p\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xe0\xe1\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00}{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\x1a{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00+{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8a{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x008{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00I{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Z{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x1e\xe5\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x1e\xe5\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf4i\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00?\xb7\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xf8\xa4\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00t\x9b\x00\x00\xee\xa3\x00\x00f\xb2\x00\x00\x00\x00\x00\x00R\xb2\x00\x00\x8e\x1a\x01\x00\x95\xb3\x00\x00\xa5\xb3\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6y\x00\x00\xcey\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98n\x00\x00\x8a\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00w\xa6\x00\x00\\\x1a\x01\x00֡\x00\x00֡\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00դ\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00#\x9e\x00\x00\x8a\xa6\x00\x00m\xa7\x00\x00\x00\x00\x00\x00T\xa7\x00\x00q\x1a\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00P\x8a\x00\x00G\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x85\x98\x00\x00r}\x00\x00\x1d\xa7\x00\x00)\xa4\x00\x00\xee\xa3\x00\x00t\x9b\x00\x00\xab\xf4\x00\x00\xfb\xeb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x90\xa8\x00\x00p\xbd\x00\x00z\xbc\x00\x00\xec\xa2\x00\x00\x94\x8a\x00\x00\xf6k\x00\x00\xb5\xb2\x00\x00\x03\xbc\x00\x00v\xd6\x00\x00h\xde\x00\x00\xc1\xde\x00\x00\x8d\xde\x00\x00!\xc7\x00\x002\xde\x00\x00G\xde\x00\x00{\xde\x00\x00Z\xc7\x00\x00W\xde\x00\x00H\xc7\x00\x00\xe7\xcf\x00\x00\x1e\xde\x00\x00\x13\xc7\x00\x00\xbc\xd0\x00\x00'\xd5\x00\x00?\xd5\x00\x00\x19\xd1\x00\x00\xa4\x10\x01\x00i\x84\x00\x00\\\x10\x01\x00\x14\x9c\x00\x00My\x00\x00:\xbe\x00\x00\xac\xbf\x00\x00#\xa7\x00\x00T\xbc\x00\x00\xcck\x00\x00s\xa5\x00\x00ŕ\x00\x00Kh\x00\x00HC\x00\x00\xfen\x00\x00=\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01v\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00H\xb2\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00,\xb2\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00!\xb2\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x008\xb2\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x18\x9e\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x14\x9e\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xaek\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00ȯ\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\xf8\xa6\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x003\x9d\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xebp\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x98\x9b\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00\xfdi\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\xa1\x9b\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00\x06j\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x9fk\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x1es\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x13j\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00?\xb7\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00,\xb4\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00?~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00Xz\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00֡\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xe3|\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00>}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\xfc\xb5\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00͜\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00mq\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\x14\x9e\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00'\xa0\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xfb\xbb\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00Ij\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x008\xb5\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00K\x9c\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00/\xbf\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\x7f\xbc\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00rq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00ow\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xc1\xa2\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\x00\x00\x00\xbc\x00\x00\x00\xc0[\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf8O\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function is_this_server(id, epoch)\n  local nodes = redis.call('CLUSTER', 'NODES')\n  local own_id, own_epoch =\n    string.match('\\n' .. nodes, '\\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')\n  return own_id == id and own_epoch == epoch\nend\nlocal in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'\nlocal function slot_has_stayed()\n  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'\nend\nlocal function judge(text, epoch, admits)\n  local run_id, born, was_epoch, since, admitted =\n    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\n  if not since then return shown, admits end\n  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end\n  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end\n  return since, admits == '1' and admits or admitted\nend\nlocal epoch = ARGV[3]\nif in_cluster and not is_this_server(ARGV[4], epoch) then\n  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')\nend\nlocal old = redis.call('GET', KEYS[1]) or ''\nlocal since, admitted = judge(old, epoch, ARGV[5])\nlocal text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted\nif text ~= old then\n  redis.call('SET', KEYS[1], text)\n  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end\nend\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00not connected yet\x00cannot resolve the name: no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: a Cluster has only database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00host: listed twice: list each server once, by its own address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00%u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00 and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00its master %.*s%s: %s\x00%s; %.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00+cluster\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00list each server once, either by itself or through its group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00announces the master at a loopback address, which other machines cannot reach\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00e312fa76cc1f379048eda902bb0473d40dd7dcbe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/deployments.md\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and restart them or remove them with %s; see docs/deployments.md\x00find the missing Sentinels or Cluster servers with 'redlock status', and make them reachable or remove those that are gone; see docs/deployments.md\x00list at least three Sentinels and the name of their master in one redis+sentinel:// URL; see docs/deployments.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x004d2339b733401efb17c62588ce1c66651970ca5c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SENTINEL RESET\x00CLUSTER FORGET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00host: list at least three Sentinels, each by its own address, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0071238cba2ab00e7b74bd5394c44f70fd2c8d6983\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00c4d79b7541ac8bbc870791f0f2239309564756f2\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x005a8e27d9def308de987549c405743aae76f44641\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish, or run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x06\x00\x00\x00\x04\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00x\xa0\x00\x00\x01\x00\x00\x00ah\x00\x009\x00\x00\x00Ã\x00\x00:\x00\x00\x00P\x1d\x01\x00;\x00\x00\x00\xf0\xbf\x00\x00<\x00\x00\x00\x94\xb2\x00\x00=\x00\x00\x00\xe5\x9b\x00\x00>\x00\x00\x00\av\x00\x001\x00\x00\x00\x8d\xa3\x00\x002\x00\x00\x00`\x9e\x00\x00!\x00\x00\x00a}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x13\x1d\x01\x00\x19\x00\x00\x00\x9a\xcf\x00\x00\x1b\x00\x00\x00\n\xc1\x00\x00$\x00\x00\x00\xba\x91\x00\x00%\x00\x00\x00\xecv\x00\x00&\x00\x00\x00\xa8\x92\x00\x006\x00\x00\x00\xbe\xb2\x00\x007\x00\x00\x00\xf6\x9b\x00\x004\x00\x00\x00\x00\x9c\x00\x003\x00\x00\x00ԛ\x00\x005\x00\x00\x00\xf8\xc4\x00\x00\x1e\x00\x00\x00\x14\x94\x00\x00 \x00\x00\x00\xe8s\x00\x00\"\x00\x00\x00\xbf\x92\x00\x00#\x00\x00\x000g\x00\x00\n\x00\x00\x00\x18\xa4\x00\x00\a\x00\x00\x00\xeem\x00\x00\v\x00\x00\x00\xd6\xe4\x00\x00\f\x00\x00\x00`\xa6\x00\x00\r\x00\x00\x00.\xa6\x00\x00\r\x00\x00\x00\xbb\xe0\x00\x00\x0e\x00\x00\x00Њ\x00\x00\x0e\x00\x00\x00\xcd\xdf\x00\x00\x0f\x00\x00\x00\xb0\xbf\x00\x00\x0f\x00\x00\x00Lg\x00\x008\x00\x00\x00\xa9\x90\x00\x00\t\x00\x00\x00^s\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb1\xbd\x00\x00\x02\x00\x00\x00\x9e\xbd\x00\x00\x02\x00\x00\x00\"\xb2\x00\x00\x03\x00\x00\x00\xa1\xc0\x00\x00\x04\x00\x00\x00۲\x00\x00\x05\x00\x00\x00\xc8l\x00\x00\x05\x00\x00\x00\xfa\x7f\x00\x00\x06\x00\x00\x00\xfb\xbe\x00\x00\x10\x00\x00\x00\xe0\xbc\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00En\x00\x00\x01\x00\x00\x00ܞ\x00\x00gq\x00\x00\x00\x00\x00\x00\x97r\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x91\x9e\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa3q\x00\x00\xb7\xa6\x00\x00\x00\x00\x00\x00 \xbd\x00\x00\xcd\xd0\x00\x00\x00\x00\x00\x00>\xa5\x00\x00\x88\xd2\x00\x00\x00\x00\x00\x00Ľ\x00\x00\x05\xd1\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00v\xaf\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x16\x9f\x00\x00I\x94\x00\x006\xf8\x00\x00\b\x00\x00\x00\xe1\x9f\x00\x00I\x94\x00\x00\xdf\xfa\x00\x00\x10\x00\x00\x00}\x9f\x00\x00I\x94\x00\x00\x94\xf8\x00\x00\x18\x00\x00\x00\x02\x9f\x00\x00I\x94\x00\x00\xb5\xf9\x00\x00 \x00\x00\x00ɟ\x00\x00I\x94\x00\x009\xf9\x00\x00(\x00\x00\x00i\x9f\x00\x00I\x94\x00\x00\xd4\xf9\x00\x000\x00\x00\x00R\x9f\x00\x00I\x94\x00\x00\xd1\xf7\x00\x008\x00\x00\x005s\x00\x00\x00\xb3\x00\x00k\xf8\x00\x00@\x00\x00\x00\x9dw\x00\x00\x00\xb3\x00\x00\x8d\xfa\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa0(\x01\x00.\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\xb9\x00\x00M\xcf\x00\x00\x04j\x00\x00\x0fj\x00\x00\xef\x19\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00N\xcd\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x000\x0f\x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00\x90\x1e\x00\x00\xd6)\x00\x00\xcb)\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00x\xcd\x00\x00\x15\x00\x00\x00G\xd5\x00\x00\x17\x00\x00\x00\xae\xd0\x00\x00\x19\x00\x00\x00 \xd5\x00\x00\x19\x00\x00\x00/\xc7\x00\x00\x1f\x00\x00\x00\xcc\xcf\x00\x00\x1f\x00\x00\x00\xb8\xd6\x00\x00'\x00\x00\x00\xd4\xd6\x00\x00)\x00\x00\x00\xb5\xd0\x00\x00*\x00\x00\x00W\xce\x00\x00+\x00\x00\x002\xcd\x00\x00/\x00\x00\x00)\xde\x00\x000\x00\x00\x008\xd5\x00\x00-\x00\x00\x00\xd7\xcf\x00\x00-\x00\x00\x00\xc0\xcf\x00\x00-\x00\x00\x00\xe0\xd6\x00\x00,\x00\x00\x00\xba\xb9\x00\x00\x1c\x00\x00\x00\x18\xb5\x00\x00\x13\x00\x00\x00\x7fw\x00\x00\x14\x00\x00\x00ж\x00\x00\x16\x00\x00\x00\xd5s\x00\x00\x18\x00\x00\x00\xbb\xb6\x00\x00\x18\x00\x00\x00Q\xa3\x00\x00(\x00\x00\x00\xe4\xb4\x00\x00.\x00\x00\x00@\xb3\x00\x00\x1d\x00\x00\x00Bh\x00\x000\x00\x00\x00\v\x99\x00\x00-\x00\x00\x00\xf3\xb4\x00\x00-\x00\x00\x00\xb2\xb4\x00\x00-\x00\x00\x00\xb1\x8a\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߧ\x00\x00\xe8\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00Nt\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0s\x00\x00$\x9e\x00\x00\xe8\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\xae\x98\x00\x00\xae\x98\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0s\x00\x00\x1c\x9e\x00\x00ߧ\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x008\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\xfci\x00\x00\x17\xc1\x00\x00\xe8\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\xa0\x00\x00\x00\x00\x00\x00Nt\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\xfci\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\xe8\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc7s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߧ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ŧ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\xc1\x00\x00ͧ\x00\x00\x00\x00\x00\x00\xd0s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001v\x00\x001v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\xfci\x00\x00\x17\xc1\x00\x00\xe8\xa7\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbc\xa7\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfci\x00\x00\x00\x00\x00\x00\x00\x00\x00\x008\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001v\x00\x001v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ŧ\x00\x00n\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00n\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00f\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00ŧ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ͧ\x00\x00\x17\xc1\x00\x00\x00\x00\x00\x008\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001v\x00\x001v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00ͧ\x00\x00n\x9d\x00\x00Nt\x00\x00\x00\x00\x00\x008\xb3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001v\x00\x001v\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x8c\x9e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\x9e\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x002\x9c\x00\x00|\x9c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00p\xaf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ޓ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Nt\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd0s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x001\xa9\x00\x00\xa4\xe3\x00\x00p-\x01\x00\x18\x00\x00\x00X\xe5\x00\x00\x86\xb6\x00\x00\xd0-\x01\x00\x0e\x00\x00\x00X<\x00\x00{\xe3\x00\x00\b.\x01\x00!\x00\x00\x00\xe1)\x00\x00p\xc2\x00\x00\x8c.\x01\x00\n\x00\x00\x00pD\x00\x00G\xc2\x00\x00\xb4.\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00]\xb6\x00\x00\xec.\x01\x00\x02\x00\x00\x00\x9a\x1e\x00\x00\x81\xe2\x00\x00\xf4.\x01\x00\r\x00\x00\x00)\x11\x01\x00)\xe3\x00\x00(/\x01\x00\x1e\x00\x00\x00\x8b\x18\x00\x00$\xe4\x00\x00\xa0/\x01\x00!\x00\x00\x00\xf1:\x00\x00I\xc3\x00\x00$0\x01\x00\b\x00\x00\x00z,\x00\x00\x00\xe3\x00\x00D0\x01\x00\v\x00\x00\x00\t\xe8\x00\x00\xaa\xe2\x00\x00p0\x01\x00\n\x00\x00\x00\xf3\x8a\x00\x00\xef\xe4\x00\x00\x980\x01\x00\x19\x00\x00\x006.\x00\x00R\xe3\x00\x00\xfc0\x01\x00J\x00\x00\x00=\n\x00\x00r\xc3\x00\x00$2\x01\x00S\x00\x00\x00R\xe9\x00\x00\xd7\xe2\x00\x00p3\x01\x00\x11\x00\x00\x00\xcc\xec\x00\x004\xb6\x00\x00\xb43\x01\x00(\x00\x00\x00\xab\xb7\x00\x00#\xec\x00\x00T4\x01\x00\x05\x00\x00\x00w\xff\x00\x00q\xc4\x00\x00h4\x01\x00\x0e\x00\x00\x00&'\x00\x00X\xe2\x00\x00\xa04\x01\x00\v\x00\x00\x00n!\x00\x00\x18\xe5\x00\x00\xcc4\x01\x00\x1f\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3\x00\x00\x00\xa4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xf6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00&\xf5\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xea\xf4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfc\xf4\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xf4\xf4\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xa3\xf7\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x90\xf7\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x7f\xf7\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\b\xf7\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00ߓ\x00\x00\xe1\xe4\x00\x00\xfd\xe3\x00\x00\x00\x00\x00\x00\xe6\x1e\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\xaa\x00\x00\x00\x00\x00\x00\x00\xa8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00'\xa1\x00\x00\xe6\x1e\x01\x00\x00\x00\x00\x00W\x9e\x00\x00\xb4\xbc\x00\x00\x00\x00\x00\x00W\x9e\x00\x008\x94\x00\x00\x01\x00\x00\x00W\x9e\x00\x00\x94\xaf\x00\x00\x01\x00\x00\x00W\x9e\x00\x00M}\x00\x00\x01\x00\x00\x00ߓ\x00\x00[\x83\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xff|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x93\x8a\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00E\xc3\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xa4\xb7\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x1a\x9e\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xa3\x9b\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x84\xa5\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00o\xa2\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\x95\x8a\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xf6\xc2\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\xf0i\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\x00:\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x05:\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x007\xd3\x00\x00s\xd3\x00\x00\x04\x9d\x00\x00\u05ee\x00\x00\x85\x9c\x00\x00\v\x93\x00\x00\xd3q\x00\x00\fr\x00\x00\xf1\xa7\x00\x00\x02n\x00\x00\r}\x00\x00\xe6g\x00\x00xl\x00\x00\xa5\xdf\x00\x00~\xa6\x00\x00\x11\xaf\x00\x00\xac\x9a\x00\x00\xb4\xd2\x00\x00\xe7z\x00\x00\x96\xb0\x00\x00Ұ\x00\x00\xd8\xc7\x00\x00\xd3\xd3\x00\x00s\xce\x00\x00M\x19\x01\x00S\x95\x00\x00\xb0r\x00\x00\xf5\xd3\x00\x00i\xd4\x00\x00X\xd4\x00\x00\x1d\xc1\x00\x00\xb0\xbb\x00\x00\x92g\x00\x00K\x97\x00\x00\x05z\x00\x00\x1bD\x00\x00_\x93\x00\x00\x9e\xc4\x00\x00˒\x00\x00q\xa2\x00\x00)C\x00\x00\xfb\xf3\x00\x00\x00\x00\x00\x00ʹ\x00\x00\xaa\xd3\x00\x00\x02\xba\x00\x00\x02\xba\x00\x00\x02\xba\x00\x00\x02\xba\x00\x00\x16\x80\x00\x00\x16\x80\x00\x00\xcbh\x00\x00\x16\x80\x00\x00\xaeh\x00\x00k\x90\x00\x00\x1c\xbb\x00\x00\x94z\x00\x00ܑ\x00\x00o\x95\x00\x00-\x1a\x01\x00\x16\x80\x00\x00\x00\x00\x00\x00\x13u\x00\x00\x1eu\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x009\xb0\x00\x00\x05\xc5\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\xb0\x00\x00<n\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\r\xb0\x00\x00\xdeg\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(\xb0\x00\x00x\xb0\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd2{\x00\x006\x9e\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xb5\xec\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd6{\x00\x00:\x9e\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xc1{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93{\x00\x00\xb8k\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x88\xaf\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1e\xa7\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00O\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x9d\xec\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfcp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xdd\xe1\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00@{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Q{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb0{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00^{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00o{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00D\xe5\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00's\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00D\xe5\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1aj\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00e\xb7\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\x1e\xa5\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x9a\x9b\x00\x00\x14\xa4\x00\x00\x8c\xb2\x00\x00\x00\x00\x00\x00x\xb2\x00\x00\xb4\x1a\x01\x00\xbb\xb3\x00\x00˳\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00V~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xdcy\x00\x00\xf4y\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xben\x00\x00\xb0\xa6\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9d\xa6\x00\x00\x82\x1a\x01\x00\xfc\xa1\x00\x00\xfc\xa1\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xfb\xa4\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00I\x9e\x00\x00\xb0\xa6\x00\x00\x93\xa7\x00\x00\x00\x00\x00\x00z\xa7\x00\x00\x97\x1a\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00v\x8a\x00\x00m\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xab\x98\x00\x00\x98}\x00\x00C\xa7\x00\x00O\xa4\x00\x00\x14\xa4\x00\x00\x9a\x9b\x00\x00\xd1\xf4\x00\x00!\xec\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb6\xa8\x00\x00\x96\xbd\x00\x00\xa0\xbc\x00\x00\x12\xa3\x00\x00\xba\x8a\x00\x00\x1cl\x00\x00۲\x00\x00)\xbc\x00\x00s\xd6\x00\x00e\xde\x00\x00\xbe\xde\x00\x00\x8a\xde\x00\x00\x1e\xc7\x00\x00/\xde\x00\x00D\xde\x00\x00x\xde\x00\x00W\xc7\x00\x00T\xde\x00\x00E\xc7\x00\x00\xe4\xcf\x00\x00\x1b\xde\x00\x00\x10\xc7\x00\x00\xb9\xd0\x00\x00$\xd5\x00\x00<\xd5\x00\x00\x16\xd1\x00\x00\xca\x10\x01\x00\x8f\x84\x00\x00\x82\x10\x01\x00:\x9c\x00\x00sy\x00\x00`\xbe\x00\x00ҿ\x00\x00I\xa7\x00\x00z\xbc\x00\x00\xf2k\x00\x00\x99\xa5\x00\x00\xeb\x95\x00\x00qh\x00\x00nC\x00\x00$o\x00\x00c\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00'v\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00n\xb2\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00R\xb2\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00G\xb2\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00^\xb2\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00>\x9e\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00:\x9e\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xd4k\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\xee\xaf\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x1e\xa7\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00Y\x9d\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x11q\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xbe\x9b\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00#j\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00Ǜ\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00,j\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\xc5k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00Ds\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x009j\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00e\xb7\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00R\xb4\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00e~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00~z\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\xfc\xa1\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\t}\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00d}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\"\xb6\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00\xf3\x9c\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\x93q\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00:\x9e\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00M\xa0\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00!\xbc\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00oj\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00^\xb5\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00q\x9c\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00U\xbf\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\xa5\xbc\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\x98q\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00\x95w\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\xe7\xa2\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbb\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\x00\x00\x00\xbc\x00\x00\x00\xf0[\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00(P\x01\x00"
