@@ -36,13 +36,16 @@ static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uin
 		return status == REDLOCK_ENOQUORUM && !is_supplied &&
 		       rlk_node_is_stale(node, lock->asked_us, now_us);
 	}
+	/* Other nodes' failures have kept rlk_fence_mend() from choosing a better token. */
+	if (note->fence != RLK_FENCE_FINE) {
+		return rlk_round_reason(&lock->round) == RLK_NO_QUORUM;
+	}
 	switch (note->vote) {
 	case REDLOCK_VOTE_UNREACHABLE:
 	case REDLOCK_VOTE_TIMED_OUT:
 		return node->lost_us >= lock->round.start_us;
 	case REDLOCK_VOTE_ERROR: /* It may only have had our last release to answer. */
-		return is_supplied && status == REDLOCK_EHELD && !note->failed &&
-		       note->fence == RLK_FENCE_FINE;
+		return is_supplied && status == REDLOCK_EHELD && !note->failed;
 	default:
 		return true;
 	}
@@ -77,9 +80,7 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 		hopeful &= ~acquiring->refused;
 	}
 	if ((status != REDLOCK_EHELD && status != REDLOCK_ENOQUORUM) ||
-	    acquiring->repeats == RLK_REPEATS_MAX ||
-
-	    !rlk_lists_agree(&needed, hopeful)) {
+	    acquiring->repeats == RLK_REPEATS_MAX || !rlk_lists_agree(&needed, hopeful)) {
 		acquiring->repeats = 0;
 		return false;
 	}

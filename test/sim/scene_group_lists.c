@@ -405,3 +405,17 @@ TEST(a_new_node_that_cannot_connect_keeps_the_late_release_of_its_predecessor)
 	sim_run(3 * S);
 	ck_assert_uint_eq(alice->nodes[0].debt_count, 0);
 }
+
+/* Its first round begins before the client knows that both lists name the same server. */
+TEST(a_new_client_with_both_lists_corrects_its_fencing_token_in_a_try)
+{
+	const struct rlk_lock_config fenced = {.ttl_ms = 10000, .fence = true};
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, 0);
+	alice->cluster.fence_skew_us = 30 * S;
+	lock = scene_holding(sim_lock_new(alice, JOB, &fenced));
+	ck_assert_int_eq(sim_released(lock), REDLOCK_OK);
+	sim->lists = sim_lists(PLAIN, GROUP);
+	ck_assert_int_eq(sim_acquired(sim_lock_new(scene_client(), JOB, &fenced), 0), REDLOCK_OK);
+}
