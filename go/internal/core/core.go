@@ -44028,7 +44028,7 @@ l1:
 	}
 }
 func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
-	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13 int32
+	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
@@ -44049,88 +44049,131 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 			goto l1
 		}
 	l0:
-		v8 = v0 + i32(288)
+		v8 = v0 + i32(289)
 		v9 = i32(0)
+		v10 = v0 + i32(232)
 		var p4 int32
 		if v1 != i32(-5) {
 			p4 = 1
 		}
-		v10 = p4
-		v11 = i32(0)
+		v11 = p4
+		v12 = i32(0)
 		v7 = i32(0)
-	l6:
+	l9:
 		{
 			t5 := int32(mem[uint64(uint32(v0))+92])
-			v12 = t5
+			v6 = t5
 			{
 				t6 := int32(load32(mem, uint64(uint32(v5))+60))
-				v6 = t6 + v9
-				t7 := m._rlk_node_may_vote(v6, v3)
+				v13 = t6 + v9
+				t7 := m._rlk_node_may_vote(v13, v3)
 				mem = m.memory
 				if t7 != 0 {
 					goto l2
 				}
 				v5 = i32(0)
-				if v10 != 0 {
+				if v11 != 0 {
 					goto l3
 				}
-				if v12&i32(255) != 0 {
+				if v6&i32(255) != 0 {
 					goto l3
 				}
 				t8 := int64(load64(mem, uint64(uint32(v0))+192))
-				t9 := m._rlk_node_is_stale(v6, t8, v3)
+				t9 := m._rlk_node_is_stale(v13, t8, v3)
 				mem = m.memory
 				v5 = t9
 				goto l3
 			}
 		l2:
-			v5 = i32(1)
 			{
-				t10 := int32(mem[uint32(v8)])
-				switch t10 + i32(-4) {
-				default:
+				{
+					t10 := int32(mem[uint32(v8)])
+					v14 = t10
+					if v14&i32(3) == 0 {
+						v5 = i32(1)
+						{
+							t17 := int32(mem[uint32(v8+i32(-1))])
+							switch t17 + i32(-4) {
+							default:
+								goto l3
+							case 1, 2:
+								t18 := int64(load64(mem, uint32(v13+i32(1536))))
+								t19 := int64(load64(mem, uint64(uint32(v0))+232))
+								var p20 int32
+								if uint64(t18) >= uint64(t19) {
+									p20 = 1
+								}
+								v5 = p20
+								goto l3
+							case 0:
+								v5 = i32(0)
+								if v1 != i32(-4) {
+									goto l3
+								}
+								if v6&i32(255) == 0 {
+									goto l3
+								}
+								var p21 int32
+								if v14&i32(16) == 0 {
+									p21 = 1
+								}
+								v5 = p21
+								goto l3
+							}
+						}
+					}
+					t11 := int32(load32(mem, uint64(uint32(v0))+260))
+					v6 = t11 ^ i32(-1)
+					t12 := int32(load32(mem, uint64(uint32(v0))+264))
+					if t12 != 0 {
+						goto l5
+					}
+					v5 = i32(1)
+					t13 := int32(load32(mem, uint64(uint32(v0))+268))
+					v13 = t13 & v6
+					v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+					v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+					t14 := int32(mem[uint64(uint32(v0))+276])
+					if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(t14) {
+						goto l3
+					}
+					t15 := int32(load32(mem, uint64(uint32(v0))+272))
+					v13 = t15
+					if v13 == 0 {
+						goto l6
+					}
+					v5 = i32(1)
+					v6 = v13 & v6
+					v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
+					v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+					t16 := int32(mem[uint64(uint32(v0))+277])
+					if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t16) {
+						goto l3
+					}
+					goto l6
+				}
+			l5:
+				v5 = i32(1)
+				t22 := m.fn450(v10, v6)
+				mem = m.memory
+				if t22 == 0 {
 					goto l3
-				case 1, 2:
-					t11 := int64(load64(mem, uint32(v6+i32(1536))))
-					t12 := int64(load64(mem, uint64(uint32(v0))+232))
-					var p13 int32
-					if uint64(t11) >= uint64(t12) {
-						p13 = 1
-					}
-					v5 = p13
-					goto l3
-				case 0:
-					v5 = i32(0)
-					if v1 != i32(-4) {
-						goto l3
-					}
-					if v12&i32(255) == 0 {
-						goto l3
-					}
-					t14 := int32(mem[uint32(v8+i32(1))])
-					v6 = t14
-					if v6&i32(16) != 0 {
-						goto l3
-					}
-					var p15 int32
-					if v6&i32(3) == 0 {
-						p15 = 1
-					}
-					v5 = p15
 				}
 			}
+		l6:
+			v5 = i32(0)
 		l3:
 			v8 = v8 + i32(16)
 			v9 = v9 + i32(1664)
-			v7 = i32_shl(v5, v11) | v7
-			v11 = v11 + i32(1)
-			t16 := int32(load32(mem, uint64(uint32(v0))+216))
-			t17 := v11
-			v5 = t16
-			t18 := int32(load32(mem, uint64(uint32(v5))+64))
-			v6 = t18
-			if uint32(t17) < uint32(v6) {
-				goto l6
+			v7 = i32_shl(v5, v12) | v7
+			v12 = v12 + i32(1)
+			t23 := int32(load32(mem, uint64(uint32(v0))+216))
+			t24 := v12
+			v5 = t23
+			t25 := int32(load32(mem, uint64(uint32(v5))+64))
+			v6 = t25
+			if uint32(t24) < uint32(v6) {
+				goto l9
 			}
 		}
 	}
@@ -44138,213 +44181,286 @@ l1:
 	{
 		{
 			if v1 != i32(-4) {
-				goto l7
+				goto l10
 			}
-			t19 := int32(mem[uint32(v0+i32(277))])
-			v10 = t19
-			t20 := int32(mem[uint32(v0+i32(276))])
-			v11 = t20
-			t21 := int32(load32(mem, uint32(v0+i32(272))))
-			v9 = t21
-			t22 := int32(load32(mem, uint32(v0+i32(268))))
-			v12 = t22
+			t26 := int32(mem[uint32(v0+i32(277))])
+			v11 = t26
+			t27 := int32(mem[uint32(v0+i32(276))])
+			v12 = t27
+			t28 := int32(load32(mem, uint32(v0+i32(272))))
+			v9 = t28
+			t29 := int32(load32(mem, uint32(v0+i32(268))))
+			v13 = t29
 			{
-				t23 := int32(load32(mem, uint32(v0+i32(264))))
-				v8 = t23
+				t30 := int32(load32(mem, uint32(v0+i32(264))))
+				v8 = t30
 				if v8 != 0 {
-					goto l8
+					goto l11
 				}
-				v8 = v12
-				goto l9
+				v8 = v13
+				goto l12
 			}
-		l8:
-			{
-				t24 := v12
-				v1 = v8 ^ i32(-1)
-				v8 = t24 & v1
-				v13 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
-				v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-				if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(v11) {
-					goto l10
-				}
-				v11 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-				v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-				v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
-				v8 = v12
-			}
-		l10:
-			v12 = v9 & v1
-			v1 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-			v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-			if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(v10) {
-				goto l11
-			}
-			v9 = v12
-			goto l9
 		l11:
-			v12 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
-			v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-			v10 = int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009)) >> 24)
-		l9:
-			v1 = i32(3)
 			{
-				t25 := int32(load32(mem, uint32(v0+i32(256))))
-				v13 = t25
-				v12 = v13 & v8
-				v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-				v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-				if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(v11) {
-					goto l12
-				}
-				if v9 == 0 {
+				t31 := v13
+				v14 = v8 ^ i32(-1)
+				v8 = t31 & v14
+				v1 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
+				v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
+				if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(v12) {
 					goto l13
 				}
-				v12 = v13 & v9
-				v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
+				v12 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
 				v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-				if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(v10) {
-					goto l12
-				}
-			l13:
-				v1 = i32(1)
+				v12 = int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009)) >> 24)
+				v8 = v13
 			}
+		l13:
+			v13 = v9 & v14
+			v14 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+			v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
+			if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(v11) {
+				goto l14
+			}
+			v9 = v13
+			goto l12
+		l14:
+			v13 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
+			v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+			v11 = int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009)) >> 24)
 		l12:
+			v14 = i32(3)
+			{
+				t32 := int32(load32(mem, uint32(v0+i32(256))))
+				v1 = t32
+				v13 = v1 & v8
+				v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+				v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+				if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(v12) {
+					goto l15
+				}
+				if v9 == 0 {
+					goto l16
+				}
+				v13 = v1 & v9
+				v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
+				v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
+				if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) < uint32(v11) {
+					goto l15
+				}
+			l16:
+				v14 = i32(1)
+			}
+		l15:
 			{
 				{
 					{
-						t26 := int64(load64(mem, uint64(uint32(v0))+104))
-						var p27 int32
-						if uint64(t26) <= uint64(v3) {
-							p27 = 1
+						t33 := int64(load64(mem, uint64(uint32(v0))+104))
+						var p34 int32
+						if uint64(t33) <= uint64(v3) {
+							p34 = 1
 						}
-						v12 = p27
-						if v12 != 0 {
-							goto l14
+						v13 = p34
+						if v13 != 0 {
+							goto l17
 						}
 						if v2 == 0 {
-							goto l15
+							goto l18
 						}
 					}
-				l14:
-					p28 := i32(0)
-					if v12 != 0 {
-						p28 = v1
+				l17:
+					p35 := i32(0)
+					if v13 != 0 {
+						p35 = v14
 					}
-					v1 = p28
-					t29 := int32(load32(mem, uint32(v0+i32(252))))
-					v12 = t29
-					goto l16
+					v14 = p35
+					t36 := int32(load32(mem, uint32(v0+i32(252))))
+					v13 = t36
+					goto l19
 				}
-			l15:
-				v1 = i32(0)
-				t30 := int32(load32(mem, uint32(v0+i32(252))))
-				v12 = t30
-				v8 = v12 & v8
+			l18:
+				v14 = i32(0)
+				t37 := int32(load32(mem, uint32(v0+i32(252))))
+				v13 = t37
+				v8 = v13 & v8
 				v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
 				v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
-				if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)+i32(1)) < uint32(v11) {
-					goto l16
+				if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)+i32(1)) < uint32(v12) {
+					goto l19
 				}
-				v9 = v12 & v9
+				v9 = v13 & v9
 				v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 				v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-				var p31 int32
-				if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)+i32(1)) >= uint32(v10) {
-					p31 = 1
+				var p38 int32
+				if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)+i32(1)) >= uint32(v11) {
+					p38 = 1
 				}
-				v1 = p31
+				v14 = p38
 			}
-		l16:
+		l19:
 			{
-				if v12 == 0 {
-					goto l17
+				if v13 == 0 {
+					goto l20
 				}
-				t32 := int32(mem[uint32(v0+i32(165))])
-				if uint32(v1) > uint32(t32) {
-					goto l18
+				t39 := int32(mem[uint32(v0+i32(165))])
+				if uint32(v14) > uint32(t39) {
+					goto l21
 				}
 			}
-		l17:
-			t33 := int32(load32(mem, uint32(v0+i32(152))))
-			v7 = v7 & (t33 ^ i32(-1))
-			goto l18
+		l20:
+			t40 := int32(load32(mem, uint32(v0+i32(152))))
+			v7 = v7 & (t40 ^ i32(-1))
+			goto l21
 		}
-	l7:
+	l10:
 		if uint32(v1+i32(3)) < uint32(i32(-2)) {
-			goto l19
+			goto l22
 		}
-	l18:
-		t34 := int32(mem[uint32(v0+i32(165))])
-		v11 = t34
-		if v11 == i32(6) {
-			goto l19
+	l21:
+		t41 := int32(mem[uint32(v0+i32(165))])
+		v12 = t41
+		if v12 == i32(6) {
+			goto l22
 		}
-		t35 := int32(load32(mem, uint32(v4)))
-		v9 = t35 & v7
+		t42 := int32(load32(mem, uint32(v4)))
+		v9 = t42 & v7
 		v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-		t36 := int32(mem[uint64(uint32(v4))+8])
-		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t36) {
-			goto l19
+		t43 := int32(mem[uint64(uint32(v4))+8])
+		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) < uint32(t43) {
+			goto l22
 		}
-		t37 := int32(load32(mem, uint64(uint32(v4))+4))
-		v9 = t37
+		t44 := int32(load32(mem, uint64(uint32(v4))+4))
+		v9 = t44
 		if v9 == 0 {
-			goto l20
+			goto l23
 		}
 		v9 = v9 & v7
 		v9 = v9 - int32(uint32(v9)>>1)&i32(0x55555555)
 		v9 = int32(uint32(v9)>>2)&i32(0x33333333) + v9&i32(0x33333333)
-		t38 := int32(mem[uint32(v4+i32(9))])
-		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) >= uint32(t38) {
-			goto l20
+		t45 := int32(mem[uint32(v4+i32(9))])
+		if uint32(int32(uint32((int32(uint32(v9)>>4)+v9)&i32(252645135)*i32(16843009))>>24)) >= uint32(t45) {
+			goto l23
 		}
 	}
-l19:
+l22:
 	v9 = i32(0)
 	mem[uint32(v0+i32(165))] = byte(i32(0))
-	goto l21
-l20:
+	goto l24
+l23:
 	{
 		if v6 == 0 {
-			goto l22
+			goto l25
 		}
-		v11 = i32(0)
+		v12 = i32(0)
 		v9 = i32(0)
-	l24:
+	l27:
 		{
 			{
 				if i32_shr_u(v7, v9)&i32(1) == 0 {
-					goto l23
+					goto l26
 				}
-				t39 := int32(load32(mem, uint64(uint32(v5))+60))
-				v8 = t39 + v11
-				t40 := int32(mem[uint32(v8+i32(13))])
-				if t40 == 0 {
-					goto l23
+				t46 := int32(load32(mem, uint64(uint32(v5))+60))
+				v8 = t46 + v12
+				t47 := int32(mem[uint32(v8+i32(13))])
+				if t47 == 0 {
+					goto l26
 				}
 				m._rlk_node_replace_connection(v8, v3)
 				mem = m.memory
-				t41 := int32(load32(mem, uint64(uint32(v0))+216))
-				v5 = t41
+				t48 := int32(load32(mem, uint64(uint32(v0))+216))
+				v5 = t48
 			}
-		l23:
-			v11 = v11 + i32(1664)
+		l26:
+			v12 = v12 + i32(1664)
 			v9 = v9 + i32(1)
-			t42 := int32(load32(mem, uint64(uint32(v5))+64))
-			if uint32(v9) < uint32(t42) {
-				goto l24
+			t49 := int32(load32(mem, uint64(uint32(v5))+64))
+			if uint32(v9) < uint32(t49) {
+				goto l27
 			}
 		}
-		t43 := int32(mem[uint64(uint32(v0))+165])
-		v11 = t43
+		t50 := int32(mem[uint64(uint32(v0))+165])
+		v12 = t50
 	}
-l22:
+l25:
 	v9 = i32(1)
-	mem[uint64(uint32(v0))+165] = byte(v11 + i32(1))
-l21:
+	mem[uint64(uint32(v0))+165] = byte(v12 + i32(1))
+l24:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
+}
+func (m *Module) fn450(v0, v1 int32) int32 {
+	var v2, v3, v4, v5, v6, v7 int32
+	mem := m.memory
+	t0 := int32(mem[uint32(v0+i32(45))])
+	v2 = t0
+	t1 := int32(mem[uint32(v0+i32(44))])
+	v3 = t1
+	t2 := int32(load32(mem, uint32(v0+i32(40))))
+	v4 = t2
+	t3 := int32(load32(mem, uint64(uint32(v0))+36))
+	v5 = t3
+	{
+		t4 := int32(load32(mem, uint64(uint32(v0))+32))
+		v0 = t4
+		if v0 != 0 {
+			goto l0
+		}
+		v0 = v5
+		goto l1
+	}
+l0:
+	{
+		t5 := v5
+		v6 = v0 ^ i32(-1)
+		v0 = t5 & v6
+		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
+			goto l2
+		}
+		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
+		v0 = v5
+	}
+l2:
+	v5 = v4 & v6
+	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
+	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
+		goto l3
+	}
+	v4 = v5
+	goto l1
+l3:
+	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
+	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+l1:
+	v5 = i32(0)
+	{
+		v0 = v0 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
+			goto l4
+		}
+		v5 = i32(1)
+		if v4 == 0 {
+			goto l4
+		}
+		v0 = v4 & v1
+		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
+		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
+		var p6 int32
+		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
+			p6 = 1
+		}
+		v5 = p6
+	}
+l4:
+	return v5
 }
 func (m *Module) _rlk_retries_pause_us(v0, v1 int32) int64 {
 	var v2 int64
@@ -44488,7 +44604,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t9 := m.fn453(v0+i32(232), v2)
+			t9 := m.fn450(v0+i32(232), v2)
 			mem = m.memory
 			if t9 == 0 {
 				goto l0
@@ -44602,79 +44718,6 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 	}
 l0:
 	return v1
-}
-func (m *Module) fn453(v0, v1 int32) int32 {
-	var v2, v3, v4, v5, v6, v7 int32
-	mem := m.memory
-	t0 := int32(mem[uint32(v0+i32(45))])
-	v2 = t0
-	t1 := int32(mem[uint32(v0+i32(44))])
-	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(40))))
-	v4 = t2
-	t3 := int32(load32(mem, uint64(uint32(v0))+36))
-	v5 = t3
-	{
-		t4 := int32(load32(mem, uint64(uint32(v0))+32))
-		v0 = t4
-		if v0 != 0 {
-			goto l0
-		}
-		v0 = v5
-		goto l1
-	}
-l0:
-	{
-		t5 := v5
-		v6 = v0 ^ i32(-1)
-		v0 = t5 & v6
-		v7 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(v3) {
-			goto l2
-		}
-		v0 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		v3 = int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009)) >> 24)
-		v0 = v5
-	}
-l2:
-	v5 = v4 & v6
-	v6 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
-	v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-	if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(v2) {
-		goto l3
-	}
-	v4 = v5
-	goto l1
-l3:
-	v5 = v4 - int32(uint32(v4)>>1)&i32(0x55555555)
-	v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
-	v2 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
-l1:
-	v5 = i32(0)
-	{
-		v0 = v0 & v1
-		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) < uint32(v3) {
-			goto l4
-		}
-		v5 = i32(1)
-		if v4 == 0 {
-			goto l4
-		}
-		v0 = v4 & v1
-		v0 = v0 - int32(uint32(v0)>>1)&i32(0x55555555)
-		v0 = int32(uint32(v0)>>2)&i32(0x33333333) + v0&i32(0x33333333)
-		var p6 int32
-		if uint32(int32(uint32((int32(uint32(v0)>>4)+v0)&i32(252645135)*i32(16843009))>>24)) >= uint32(v2) {
-			p6 = 1
-		}
-		v5 = p6
-	}
-l4:
-	return v5
 }
 func (m *Module) _rlk_retries_watch(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -44995,7 +45038,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn453(v0+i32(232), v3)
+		t21 := m.fn450(v0+i32(232), v3)
 		v1 = t21
 	}
 l0:
