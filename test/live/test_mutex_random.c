@@ -607,6 +607,17 @@ static void play_seed(void)
 	world_expect_clean();
 }
 
+#ifdef __SANITIZE_THREAD__
+/* libuv closes the file descriptors of a loop with a raw system call, which ThreadSanitizer does
+ * not see. If another client's thread gets the same number, the sanitizer reports a race on its own
+ * record of the old descriptor. */
+__attribute__((visibility("default"))) const char *__tsan_default_suppressions(void);
+const char *__tsan_default_suppressions(void)
+{
+	return "race_top:epoll_create1$\nrace_top:eventfd$\nrace_top:pipe2$\n";
+}
+#endif
+
 int main(void)
 {
 	return seeds_main("blocking API", world_open, play_seed);
