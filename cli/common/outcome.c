@@ -131,8 +131,8 @@ void outcome_describe(const struct outcome *outcome, char *text, size_t size)
 	case REDLOCK_EEXPIRED:
 	case REDLOCK_EUNSUPPORTED:
 		list_votes(outcome, list, sizeof list);
-		if (voted(outcome, REDLOCK_VOTE_WITHHELD) !=
-		    0) { /* Early votes may need all nodes. */
+		/* Early votes may need all nodes, so omit the quorum. */
+		if (voted(outcome, REDLOCK_VOTE_WITHHELD) != 0) {
 			snprintf(text, size, "%s (%s)", what, list);
 			break;
 		}
