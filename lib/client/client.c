@@ -10,7 +10,7 @@
 #include "../config/environment.h"
 #include "../config/options.h"
 #include "../config/settings.h"
-#include "../redis/groups.h"
+#include "../redis/group/groups.h"
 #include "../text/status.h"
 #include "close.h"
 #include "credentials_files.h"

@@ -14,7 +14,7 @@
 #include "../core/survey.h"
 #include "../core/validity.h"
 #include "../redis/connect.h"
-#include "../redis/groups.h"
+#include "../redis/group/groups.h"
 #include "client.h"
 #include "drain.h"
 #include "lock_handle.h"

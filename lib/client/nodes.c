@@ -59,8 +59,8 @@ static bool is_member(const struct rlk_url *server, const struct rlk_url *group)
 	       rlk_url_lists_host(group, server->host, server->port);
 }
 
-/* Checks @url against the earlier URLs of its list. This finds what the text shows; core/overlap.c
- * finds the rest once the servers have answered. */
+/* Checks @url against the earlier URLs of its list. This finds what the text shows;
+ * core/group/overlap.c finds the rest once the servers have answered. */
 static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 			   const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "../redis/connect.h"
-#include "../redis/groups.h"
+#include "../redis/group/groups.h"
 #include "../redis/recheck.h"
 #include "client.h"
 #include "memory.h"

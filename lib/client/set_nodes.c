@@ -11,7 +11,7 @@
 #include "../config/settings.h"
 #include "../core/change.h"
 #include "../redis/connect.h"
-#include "../redis/groups.h"
+#include "../redis/group/groups.h"
 #include "../text/restart_advice.h"
 #include "../text/status.h"
 #include "client.h"

@@ -18,9 +18,9 @@
  * died, the administrator waits until the longest TTL is over. */
 #include "change.h"
 
+#include "group/stand_in.h"
 #include "guard.h"
 #include "lock.h"
-#include "stand_in.h"
 #include "validity.h"
 
 /* How often to check whether a pending change can take effect. */

@@ -1,9 +1,9 @@
 /* leave.c - disconnect from a node that is in no list any more, and forget it: see change.c. */
 #include "leave.h"
 
+#include "group/overlap.h"
 #include "guard.h"
 #include "lock.h"
-#include "overlap.h"
 
 /* How soon a node that is too busy to leave is checked again. */
 #define BUSY_US 1000

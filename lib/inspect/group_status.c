@@ -5,7 +5,7 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
-#include "../redis/witness.h"
+#include "../redis/group/witness.h"
 
 struct witness_texts {
 	char address[RLK_SHOWN_ADDRESS_MAX], master[RLK_SHOWN_ADDRESS_MAX];

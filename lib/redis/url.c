@@ -12,7 +12,7 @@
 
 #include "../text/group_url.h"
 #include "../text/secret.h"
-#include "url_group.h"
+#include "group/url_group.h"
 #include "url_parts.h"
 
 #define LIST_REFUSED "expected one URL, not a list: pass each URL separately"

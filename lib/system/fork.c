@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 
 #include "../redis/connect.h"
-#include "../redis/groups.h"
+#include "../redis/group/groups.h"
 #include "../redis/link.h"
 
 void rlk_process_note(struct rlk_process *process)

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "fuzz.h"
+#include "redis/group/testimony.h"
 #include "redis/inbox.h"
-#include "redis/testimony.h"
 
 static struct rlk_members others;
 

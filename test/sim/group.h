@@ -6,7 +6,7 @@
 #ifndef REDLOCK_TEST_GROUP_H
 #define REDLOCK_TEST_GROUP_H
 
-#include "core/group.h"
+#include "core/group/group.h"
 
 #define SIM_GROUPS_MAX 2
 #define SIM_URLS_MAX 2

@@ -1,4 +1,5 @@
-/* witness.c - the driver of lib/core/group.c: a client's questions to the witnesses of a group. */
+/* witness.c - the driver of lib/core/group/group.c: a client's questions to the witnesses of a
+ * group. */
 #include <stdlib.h>
 #include <string.h>
 

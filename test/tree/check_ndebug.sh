@@ -7,10 +7,10 @@ set -eu
 root=$1
 shift
 flags="-DNDEBUG -Wall -Wextra -Wconversion -Wshadow -Werror -fsyntax-only"
-for file in "$root"/lib/core/*.c; do
+for file in "$root"/lib/core/*.c "$root"/lib/core/group/*.c; do
 	"$@" -std=gnu11 $flags -I "$root/include" -I "$root/lib" "$file"
 done
-if grep -nE 'assert\(.*(\+\+|--|[^=!<>]=[^=])' "$root"/lib/*/*.c; then
+if grep -nE 'assert\(.*(\+\+|--|[^=!<>]=[^=])' "$root"/lib/*/*.c "$root"/lib/*/group/*.c; then
 	echo "an assertion changes something" >&2
 	exit 1
 fi

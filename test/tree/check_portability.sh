@@ -53,7 +53,7 @@ for time in st_atim st_mtim st_ctim; do
 		>>"$headers/rename_times.h"
 	printf '#pragma pop_macro("%s")\n' $time >>"$headers/restore_times.h"
 done
-if grep -nE '^# *define +_(POSIX_C|XOPEN)_SOURCE' "$root"/lib/*/*.[ch]; then
+if grep -nE '^# *define +_(POSIX_C|XOPEN)_SOURCE' "$root"/lib/*/*.[ch] "$root"/lib/*/group/*.[ch]; then
 	echo "on macOS and FreeBSD, this hides the names that are not in the standard" >&2
 	exit 1
 fi
@@ -84,7 +84,7 @@ sockets()
 }
 
 sockets
-for file in "$root"/lib/*/*.c "$root/examples/threads.c"; do
+for file in "$root"/lib/*/*.c "$root"/lib/*/group/*.c "$root/examples/threads.c"; do
 	case $file in
 	"$root"/lib/wasm/*) ;; # For no system.
 	"$root"/lib/system/openssl.c) [ $have_tls = no ] || compile "$@" -DRLK_LOAD_OPENSSL "$file" ;;

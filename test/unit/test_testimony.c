@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "redis/testimony.h"
+#include "redis/group/testimony.h"
 #include "suite.h"
 
 #define SELF "a 10.0.0.1:7000@17000 myself,slave b 0 0 5 connected\n"

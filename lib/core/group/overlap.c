@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../hash.h"
 #include "group.h"
-#include "hash.h"
 
 static uint64_t digest(const char *text, unsigned number)
 {

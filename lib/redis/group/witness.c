@@ -3,8 +3,8 @@
  *   Sentinel   SENTINEL MYID, MASTER, GET-MASTER-ADDR-BY-NAME and SENTINELS, in one write
  *   Cluster    CLUSTER NODES
  *
- * core/group.c decides when to ask and when to give up. Within one question, this file tries the
- * addresses of a name in turn, and replaces a kept connection that turns out to be closed.
+ * core/group/group.c decides when to ask and when to give up. Within one question, this file tries
+ * the addresses of a name in turn, and replaces a kept connection that turns out to be closed.
  *
  * As in connect.c, the callbacks of a context that we have closed find NULL in ac->data. */
 #include "witness.h"
@@ -12,12 +12,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/list.h"
-#include "../core/validity.h"
-#include "dial.h"
-#include "inbox.h"
-#include "link.h"
-#include "phrases.h"
+#include "../../core/list.h"
+#include "../../core/validity.h"
+#include "../dial.h"
+#include "../inbox.h"
+#include "../link.h"
+#include "../phrases.h"
 
 /* A firewall may have forgotten a connection that was unused for longer than between two polls. */
 #define STALE_US (2 * (uint64_t)RLK_GROUP_IDLE_POLL_US)

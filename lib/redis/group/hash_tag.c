@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/parts.h"
+#include "../../core/parts.h"
 
 #define SLOTS 16384
 /* Room for the usual names, so that a client without memory can still release. */

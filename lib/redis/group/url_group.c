@@ -12,8 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "../text/group_url.h"
-#include "url_parts.h"
+#include "../../text/group_url.h"
+#include "../url_parts.h"
 
 #define SENTINELS_MIN 3
 

@@ -2,11 +2,11 @@
 #ifndef RLK_REDIS_WITNESS_H
 #define RLK_REDIS_WITNESS_H
 
-#include "../core/group.h"
-#include "credentials.h"
-#include "platform.h"
+#include "../../core/group/group.h"
+#include "../credentials.h"
+#include "../platform.h"
+#include "../tls.h"
 #include "testimony.h"
-#include "tls.h"
 
 /* What the witnesses of one group share. */
 struct rlk_group_link {

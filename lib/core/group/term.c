@@ -8,8 +8,8 @@
 
 #include <string.h>
 
+#include "../validity.h"
 #include "group.h"
-#include "validity.h"
 
 void rlk_term_wake(struct rlk_group *group)
 {

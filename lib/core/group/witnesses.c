@@ -12,9 +12,9 @@
 
 #include <string.h>
 
-#include "cluster.h"
-#include "sort.h"
-#include "validity.h"
+#include "../cluster.h"
+#include "../sort.h"
+#include "../validity.h"
 
 bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b)
 {

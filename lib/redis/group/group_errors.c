@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "../text/digest.h"
-#include "link.h"
-#include "phrases.h"
+#include "../../text/digest.h"
+#include "../link.h"
+#include "../phrases.h"
 #include "witness.h"
 
 /* A node's error is short, and a long host name must not crowd out the cause. */

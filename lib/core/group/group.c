@@ -23,7 +23,7 @@
 
 #include <inttypes.h>
 
-#include "validity.h"
+#include "../validity.h"
 
 #define POLL_US 1000000
 /* The interval while a voter is in trouble. */

@@ -2,8 +2,8 @@
 #ifndef RLK_REDIS_GROUP_ERRORS_H
 #define RLK_REDIS_GROUP_ERRORS_H
 
-#include "../core/group.h"
-#include "url.h"
+#include "../../core/group/group.h"
+#include "../url.h"
 
 /* Add the master's address to @why if @url is a group whose master is unreachable. The node is
  * named after a witness, so the error would otherwise appear to be about that witness. */

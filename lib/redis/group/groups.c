@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "../text/digest.h"
+#include "../../text/digest.h"
+#include "../link.h"
 #include "group_errors.h"
-#include "link.h"
 
 static const struct rlk_group_ports ports = {
 	.witness_size = sizeof(struct rlk_witness_link),

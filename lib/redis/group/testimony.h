@@ -4,7 +4,7 @@
 
 #include <hiredis/hiredis.h>
 
-#include "../core/witnesses.h"
+#include "../../core/group/witnesses.h"
 
 /* The other witnesses that a reply names. Those beyond the limit are only counted in the total. */
 struct rlk_members {

@@ -2,7 +2,7 @@
 #ifndef RLK_GROUP_H
 #define RLK_GROUP_H
 
-#include "cluster.h"
+#include "../cluster.h"
 #include "witnesses.h"
 
 /* A group is idle after this long without a request. Its witnesses are then asked less often. */

@@ -9,7 +9,7 @@
  * stand-in has no vote in those (votes.c). */
 #include "stand_in.h"
 
-#include "cluster.h"
+#include "../cluster.h"
 
 static const struct rlk_node *find_principal(const struct rlk_node *node)
 {

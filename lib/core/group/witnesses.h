@@ -2,8 +2,8 @@
 #ifndef RLK_WITNESSES_H
 #define RLK_WITNESSES_H
 
-#include "lists.h"
-#include "node.h"
+#include "../lists.h"
+#include "../node.h"
 
 /* The largest group: the number of Sentinels, or of a Cluster's masters and replicas. */
 #define RLK_GROUP_MAX 64

@@ -2,7 +2,7 @@
 #ifndef RLK_TERM_H
 #define RLK_TERM_H
 
-#include "ports.h"
+#include "../ports.h"
 
 /* For how long a master is trusted after a majority of its witnesses was asked. Clients rely on
  * each other's value, so it is part of the protocol. */
