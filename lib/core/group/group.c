@@ -33,6 +33,7 @@
 /* A timer that is later than this shows that the program has blocked the loop. */
 #define BLOCKED_US 50000
 #define WARN_AFTER_POLLS 10
+#define SENTINELS_MIN 3
 
 static uint64_t earlier(uint64_t a_us, uint64_t b_us)
 {
@@ -454,7 +455,7 @@ bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses
 		return false;
 	}
 	/* A Sentinel that has just started knows no others, and must not be a majority. */
-	all->fewest = group->name != 0 ? count : 1;
+	all->fewest = group->name == 0 ? 1 : count > SENTINELS_MIN ? count : SENTINELS_MIN;
 	all->total = all->total > all->fewest ? all->total : all->fewest;
 	return true;
 }

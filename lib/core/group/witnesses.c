@@ -132,6 +132,11 @@ static void note_named(struct rlk_witnesses *all, const struct rlk_member *membe
 				  rlk_address_same(&entry->member.address, &member->address);
 
 		known |= same_place;
+		if (same_place) {
+			memcpy(entry->member.other_host, member->other_host,
+			       sizeof member->other_host);
+			entry->member.down = member->down;
+		}
 		/* A former address is kept only for the sake of the answer that was given there. */
 		if (same_id && (same_place || entry->said.total != 0)) {
 			entry->named = all->answers;

@@ -2,6 +2,7 @@
 #ifndef RLK_WITNESSES_H
 #define RLK_WITNESSES_H
 
+#include "../hash.h"
 #include "../lists.h"
 #include "../node.h"
 
@@ -24,6 +25,9 @@ struct rlk_address {
 struct rlk_member {
 	char id[RLK_WITNESS_ID_MAX];
 	struct rlk_address address;
+	/* If a Cluster announces both a name and an IP address: the one to try second. */
+	char other_host[RLK_HOST_MAX];
+	bool down; /* The witness considers it to have failed. */
 };
 
 /* A Cluster identifies a master by its ID. Sentinels leave that empty, and identify it by its
@@ -31,6 +35,8 @@ struct rlk_member {
 struct rlk_master {
 	struct rlk_member server;
 	uint64_t epoch;
+	uint64_t process; /* The digest of the run_id that a Sentinel reports, or 0. */
+	bool migrating;	  /* The witness reports that the voter's slot is being moved. */
 };
 
 /* One answer of a witness. */
@@ -46,6 +52,7 @@ struct rlk_witness {
 	 * with its address, and must answer with it. */
 	struct rlk_member member;
 	bool listed;		     /* Its address is in the URL. */
+	bool stranger;		     /* Its last answer was of another group: see strangers.c. */
 	bool busy;		     /* It was asked, and has not answered yet. */
 	bool in_use;		     /* The driver may have a connection to it. */
 	unsigned failures;	     /* Since its last answer. */
@@ -74,6 +81,12 @@ struct rlk_tally {
 	unsigned agree;
 	uint64_t trusted_until_us; /* 0 unless they are a majority. */
 };
+
+/* The digest of a witness's ID or of a run_id. It is 0 for an empty one. */
+static inline uint64_t rlk_id_digest(const char *id, size_t len)
+{
+	return len > 0 ? rlk_hash(1, id, len) : 0;
+}
 
 bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b);
 bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b);

@@ -117,26 +117,33 @@ bool rlk_read_sentinel_id(struct rlk_testimony *said, const redisReply *reply)
 	return copy(said->id, sizeof said->id, text_of(reply), ID_LETTERS);
 }
 
-/* During a failover, this reply has the new epoch beside the old address, which is not used. */
+/* During a failover, this reply has the new epoch beside the old address and its run_id. */
 bool rlk_read_sentinel_master(struct rlk_testimony *said, const redisReply *reply)
 {
+	struct span run_id = field(reply, "runid");
 	uint64_t others;
 
 	if (!read_number(field(reply, "num-other-sentinels"), INT_MAX, &others)) {
 		return false;
 	}
 	said->total = (unsigned)others + 1;
+	said->masters[0].process = rlk_id_digest(run_id.at, run_id.len);
+	read_address(&said->masters[0].server.address, field(reply, "ip"), field(reply, "port"));
 	return read_number(field(reply, "config-epoch"), UINT64_MAX, &said->masters[0].epoch);
 }
 
 bool rlk_read_sentinel_address(struct rlk_testimony *said, const redisReply *reply)
 {
 	struct rlk_address *address = &said->masters[0].server.address;
+	const struct rlk_address watched = *address;
 
 	if (reply->type != REDIS_REPLY_ARRAY || reply->elements != 2) {
 		return false;
 	}
 	read_address(address, text_of(reply->element[0]), text_of(reply->element[1]));
+	if (!rlk_address_same(address, &watched)) {
+		said->masters[0].process = 0;
+	}
 	return address->port != 0;
 }
 
@@ -168,7 +175,7 @@ bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
 /* ---- Cluster --------------------------------------------------------------------------------- */
 
 /* ip:port@bus[,hostname[,name=value...]], where an IPv6 address has no brackets. */
-static void read_endpoint(struct rlk_address *address, struct span rest, bool is_self,
+static void read_endpoint(struct rlk_member *member, struct span rest, bool is_self,
 			  const struct rlk_cluster_view *view)
 {
 	struct span ports = take(&rest, ','), name = take(&rest, ',');
@@ -178,12 +185,17 @@ static void read_endpoint(struct rlk_address *address, struct span rest, bool is
 		take(&port, ':');
 	}
 	host.len -= port.len + (port.len < host.len);
-	if (view->by_name && name.len > 0 && memchr(name.at, '=', name.len) == NULL) {
-		host = name;
-	} else if (is_self && host.len == 0) {
+	if (is_self && host.len == 0) {
 		host = (struct span){view->host, strlen(view->host)};
 	}
-	read_address(address, host, port);
+	if (name.len > 0 && memchr(name.at, '=', name.len) == NULL) {
+		if (!copy(member->other_host, sizeof member->other_host,
+			  view->by_name ? host : name, HOST_LETTERS)) {
+			member->other_host[0] = '\0';
+		}
+		host = view->by_name ? name : host;
+	}
+	read_address(&member->address, host, port);
 }
 
 /* Slots and ranges of them. A slot in brackets is being migrated, and has not changed its owner. */
@@ -230,7 +242,7 @@ static bool read_line(struct rlk_testimony *said, struct rlk_members *others, st
 		return true; /* It is no member yet, and its ID is made up. */
 	}
 	is_self = has_flag(columns[FLAGS], "myself");
-	read_endpoint(&node.server.address, columns[ENDPOINT], is_self, view);
+	read_endpoint(&node.server, columns[ENDPOINT], is_self, view);
 	said->total++;
 	said->down += has_flag(columns[FLAGS], "fail") || has_flag(columns[FLAGS], "noaddr");
 	if (is_self) {
