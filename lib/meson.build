@@ -29,6 +29,7 @@ redlock_sources = redlock_text_sources + files(
   'redis/url.c', 'redis/url_parts.c', 'redis/warnings.c',
   'redis/group/group_errors.c', 'redis/group/groups.c', 'redis/group/hash_tag.c',
   'redis/group/testimony.c', 'redis/group/url_group.c', 'redis/group/witness.c',
+  'redis/group/group_warnings.c', 'redis/group/term_record.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',
@@ -38,7 +39,7 @@ redlock_sources = redlock_text_sources + files(
   'core/leave.c', 'core/steps.c', 'core/survey.c', 'core/switch.c',
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
   'core/group/group.c', 'core/group/overlap.c', 'core/group/stand_in.c', 'core/group/term.c',
-  'core/group/witnesses.c',
+  'core/group/strangers.c', 'core/group/succession.c', 'core/group/witnesses.c',
   'text/append.c', 'text/idna.c', 'text/status.c',
 )
 # The native platform. wasm/ takes its place in the WebAssembly module: see wasm/build.sh.

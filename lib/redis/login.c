@@ -36,7 +36,7 @@ static bool is_beside_its_master(const struct rlk_link *link)
 /* After a look-up failed: is this the very server that was there before? */
 static bool is_trusted(const struct rlk_link *link)
 {
-	/* The term script compares the ID of a Cluster's master. */
+	/* group/term_record.c compares the ID of a Cluster's master. */
 	return !link->connecting.recalled || link->url.group == RLK_URL_CLUSTER ||
 	       (link->server.run_id[0] != '\0' &&
 		strcmp(link->server.run_id, link->node->run_id) == 0);

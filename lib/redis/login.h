@@ -28,6 +28,9 @@ struct rlk_login {
 	bool admitted;	  /* By this login. */
 	uint64_t term_us; /* As in struct rlk_enrolment. */
 	bool term_admitted;
+	void (*after_term)(struct rlk_link *link); /* The step after group/term_record.c. */
+	redisCallbackFn
+		*on_list; /* Gets the replies that the login expects at rlk_link_heard_list(). */
 	struct rlk_node_error no_select;    /* The error of a server without SELECT. */
 	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
 };

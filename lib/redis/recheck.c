@@ -5,8 +5,6 @@
  *   GET incarnation:lives  only if the log-in could read this key
  *   TIME
  *
- * For the master of a group, it reads only incarnation:term.
- *
  * These commands write nothing and need no scripts. They are not requests of the core, so an error
  * or a slow reply does not count against the node: its guard just goes on. */
 #include "recheck.h"
@@ -14,6 +12,7 @@
 #include <string.h>
 
 #include "../core/guard.h"
+#include "group/term_record.h"
 #include "link.h"
 
 static void finish(struct rlk_link *link)
@@ -106,28 +105,16 @@ static void on_incarnation(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-static void on_term(redisAsyncContext *ac, void *r, void *data)
-{
-	const redisReply *reply = r;
-	struct rlk_link *link = answered(ac, reply);
-
-	(void)data;
-	if (link != NULL) {
-		link->guard.recheck.term_admitted =
-			!link->login.term_admitted && reply->type == REDIS_REPLY_STRING &&
-			reply->len > 0 && reply->str[reply->len - 1] == '1';
-		finish(link);
-	}
-}
-
 void rlk_recheck_begin(struct rlk_link *link)
 {
-	bool is_group = link->url.group != RLK_URL_SERVER;
-
-	if (link->ac != NULL && !link->connecting.failed) {
-		link->guard.recheck = (struct rlk_recheck){0};
-		rlk_encode_get(&link->all->wire, rlk_link_incarnation_key(link),
-			       is_group ? RLK_TERM_SUFFIX : "");
-		ask(link, is_group ? on_term : on_incarnation);
+	if (link->ac == NULL || link->connecting.failed) {
+		return;
 	}
+	if (link->url.group != RLK_URL_SERVER) {
+		rlk_term_record_check(link);
+		return;
+	}
+	link->guard.recheck = (struct rlk_recheck){0};
+	rlk_encode_get(&link->all->wire, rlk_link_incarnation_key(link), "");
+	ask(link, on_incarnation);
 }

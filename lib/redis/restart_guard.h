@@ -13,7 +13,6 @@ struct rlk_link;
 /* A run_id, numbers and a replication id. */
 #define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
 #define RLK_SEEN_MAX 64
-#define RLK_TERM_SUFFIX ":term"
 
 /* What a link keeps of the server's data beyond a login. */
 struct rlk_restart_guard {

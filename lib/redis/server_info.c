@@ -92,6 +92,13 @@ static bool info_says(const char *info, const char *name, const char *expected)
 	return info_field(info, name, word, sizeof word) && strcmp(word, expected) == 0;
 }
 
+static bool info_denies(const char *info, const char *name, const char *expected)
+{
+	char word[RLK_WORD_MAX];
+
+	return info_field(info, name, word, sizeof word) && strcmp(word, expected) != 0;
+}
+
 /* Has this process loaded all that was synced? Not if its file was begun anew since: then it may
  * have started without one, from an older snapshot. Nor if it has counted a NOPERM error: when they
  * load the file, many versions skip the transactions that the default user has no right to, and
@@ -144,6 +151,15 @@ void rlk_server_info_info(struct rlk_link *link, const redisReply *reply)
 		       sizeof link->server.version)) {
 		snprintf(link->server.product, sizeof link->server.product, "redis");
 	}
+}
+
+/* A promotion changes the replication ID. So does a master's first replica, but that leaves no
+ * second offset. */
+bool rlk_server_info_has_stayed_master(const struct rlk_link *link, const redisReply *reply)
+{
+	return reply->type == REDIS_REPLY_STRING && !info_denies(reply->str, "role", "master") &&
+	       !(info_denies(reply->str, "master_replid", link->server.replication_id) &&
+		 info_denies(reply->str, "second_repl_offset", "-1"));
 }
 
 void rlk_server_info_config(struct rlk_link *link, const redisReply *reply)

@@ -32,6 +32,8 @@ void rlk_server_info_info(struct rlk_link *link, const redisReply *reply);
 void rlk_server_info_config(struct rlk_link *link, const redisReply *reply);
 /* Has the server stated a role, and another one than master? */
 bool rlk_server_info_is_no_master(const struct rlk_link *link);
+/* Does this later reply to INFO show that it has been a master ever since the login? */
+bool rlk_server_info_has_stayed_master(const struct rlk_link *link, const redisReply *reply);
 bool rlk_server_info_is_sentinel(const struct rlk_link *link);
 bool rlk_server_info_is_cluster(const struct rlk_link *link);
 bool rlk_server_info_durable(const struct rlk_link *link);

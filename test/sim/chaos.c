@@ -170,13 +170,17 @@ static void report_groups(const struct sim_tally *tally)
 	printf("%" PRIu64 " renewals carried over; %" PRIu64 " deferred answers, %" PRIu64
 	       " failed confirmations; %" PRIu64 " answers of stand-ins\n",
 	       tally->carried, tally->deferred, tally->unconfirmed, tally->stand_ins);
+	printf("%" PRIu64 " changes by hand, %" PRIu64 " answers of strangers; %" PRIu64
+	       " terms continued in a new epoch\n",
+	       tally->by_hand, tally->strangers, tally->continued);
 }
 
 static bool reaches_groups(const struct sim_tally *tally)
 {
 	return tally->failovers > 0 && tally->moved_slots > 0 && tally->admitted > 0 &&
 	       tally->deposed > 0 && tally->carried > 0 && tally->deferred > 0 &&
-	       tally->stand_ins > 0;
+	       tally->stand_ins > 0 && tally->by_hand > 0 && tally->strangers > 0 &&
+	       tally->continued > 0;
 }
 
 static void report(const struct chaos_sum *sum, const struct chaos_work *work)

@@ -238,6 +238,10 @@ void chaos_groups_draw_servers(void);
 /* chaos_failovers.c: from now on, until the end; and all well again. */
 void chaos_failovers_start(void);
 void chaos_failovers_end(void);
+/* chaos_operator.c: one change by hand. Returns false if this is not the time for it. */
+#define CHAOS_MACHINES_MAX 8
+bool chaos_operate(struct sim_group *group, struct sim_dice *dice);
+void chaos_operator_end(void);
 
 /* chaos_jobs.c */
 void chaos_jobs_start(void);

@@ -5,7 +5,7 @@
 #include "chaos.h"
 #include "core/validity.h"
 
-#define MACHINES_MAX 5
+#define BLIND_US 300000
 #define TRUST_US (RLK_TRUST_MS * UINT64_C(1000))
 
 static struct {
@@ -16,7 +16,8 @@ static struct {
 		/* For each slot: its last epoch as the master, and since when a majority has known
 		 * of a later one, or 0. */
 		uint64_t epoch[RLK_VOTERS_MAX], deposed_us[RLK_VOTERS_MAX];
-	} machines[SIM_GROUPS_MAX][MACHINES_MAX];
+	} machines[SIM_GROUPS_MAX][CHAOS_MACHINES_MAX];
+	unsigned by_hand_percent;
 	uint32_t acts; /* Ordinal. */
 } state;
 
@@ -43,9 +44,10 @@ static void note_role(struct machine *machine, unsigned slot)
 		machine->deposed_us[slot] = 0;
 	}
 	for (unsigned i = 0; i < group->machines; i++) {
-		informed += group->witnesses[i].views[slot].epoch > machine->epoch[slot];
+		informed += !group->witnesses[i].is_retired &&
+			    group->witnesses[i].views[slot].epoch > machine->epoch[slot];
 	}
-	if (machine->deposed_us[slot] == 0 && informed >= rlk_quorum(group->machines)) {
+	if (machine->deposed_us[slot] == 0 && informed >= sim_group_quorum(group)) {
 		machine->deposed_us[slot] = sim->now_us;
 	}
 }
@@ -67,12 +69,25 @@ static bool hears(struct machine *machine, sim_event_fn *again)
 	return sim->now_us >= machine->isolated_until_us && !chaos->over;
 }
 
+/* A Sentinel needs a moment to ask the master at a new address for its run_id. */
+static void learn(const struct machine *machine)
+{
+	struct sim_group *group = machine->group;
+	struct sim_witness *witness = &group->witnesses[machine->index];
+
+	if (group->epochs[witness->views[0].epoch].address !=
+	    group->epochs[group->views[0].epoch].address) {
+		witness->blind_until_us = sim->now_us + BLIND_US;
+	}
+	sim_group_learn(group, machine->index);
+}
+
 static void on_news(void *data)
 {
 	struct machine *machine = data;
 
 	if (hears(machine, on_news)) {
-		sim_group_learn(machine->group, machine->index);
+		learn(machine);
 		note_roles(machine->group);
 	}
 }
@@ -80,8 +95,10 @@ static void on_news(void *data)
 static void on_demotion(void *data)
 {
 	struct machine *machine = data;
+	const struct sim_group *group = machine->group;
 
-	if (hears(machine, on_demotion)) {
+	/* Reconfigured Sentinels do not know the former master. */
+	if (hears(machine, on_demotion) && group->epochs[group->epoch].number == group->epoch) {
 		sim_group_demote(machine->group, machine->index);
 	}
 }
@@ -101,16 +118,14 @@ static void spread_news(struct sim_group *group, struct sim_dice *dice)
 
 /* ---- A new master ---------------------------------------------------------------------------- */
 
-/* It is assumed that a Cluster's server does not get a slot back, with its connections, while it is
- * still trusted from before. */
-static void end_trusted_connections(const struct sim_server *server)
+/* It is assumed that a Cluster's server does not get a slot back while it is still trusted from
+ * before. A failover may do that all the same, if it also closes the connections. */
+static bool returns_too_soon(const struct sim_server *server)
 {
 	uint64_t deposed_us = machine_of(server->group, server->host)->deposed_us[server->slot];
 
-	if (sim_assumes(SIM_STEADY_WITNESSES) && server->group->kind == SIM_CLUSTER &&
-	    (deposed_us == 0 || sim->now_us < deposed_us + TRUST_US)) {
-		sim_end_connections(server->index, false);
-	}
+	return sim_assumes(SIM_STEADY_WITNESSES) && server->group->kind == SIM_CLUSTER &&
+	       (deposed_us == 0 || sim->now_us < deposed_us + TRUST_US);
 }
 
 static bool may_move_to(const struct sim_server *server)
@@ -127,8 +142,10 @@ static void change_master(struct sim_group *group, unsigned slot, struct sim_dic
 	if (!server->up) {
 		return;
 	}
-	end_trusted_connections(server);
-	if (dice_chance(dice, 30) && may_move_to(server)) {
+	if (returns_too_soon(server)) {
+		sim_end_connections(server->index, false);
+	}
+	if (dice_chance(dice, 30) && may_move_to(server) && !returns_too_soon(server)) {
 		sim_group_move_slot(group, slot, host);
 	} else {
 		if (dice_chance(dice, 40)) {
@@ -161,6 +178,37 @@ static void partition(struct sim_group *group, uint32_t side, struct sim_dice *d
 			}
 		}
 	}
+}
+
+static void on_tie_won(void *data)
+{
+	const struct sim_server *server = data;
+	struct sim_dice dice = dice_for(sim->seed, sim->now_us);
+
+	if (!chaos->over && server->up && !server->replica && !returns_too_soon(server) &&
+	    server != sim_group_master(server->group, server->slot)) {
+		sim_group_win_back(server->group, server->slot, server->host);
+		spread_news(server->group, &dice);
+	}
+}
+
+/* The master is cut off just as an unrelated slot arrives, and its successor gets the same number.
+ */
+static void tie_epochs(struct sim_group *group, unsigned slot, struct sim_dice *dice)
+{
+	struct sim_server *server = sim_group_master(group, slot);
+	unsigned host = (server->host + 1) % SIM_HOSTS;
+
+	if (!sim_group_server(group, slot, host)->up ||
+	    returns_too_soon(sim_group_server(group, slot, host))) {
+		return;
+	}
+	partition(group, 1U << server->host, dice);
+	sim_at(machine_of(group, server->host)->isolated_until_us, on_tie_won, server);
+	sim_group_raise_epoch(group, slot);
+	sim_group_fail_over(group, slot, host);
+	group->epochs[group->epoch].number--;
+	spread_news(group, dice);
 }
 
 static void on_restart(void *data)
@@ -202,6 +250,10 @@ static void strike(struct sim_group *group, struct sim_dice *dice)
 	if (!sim_assumes(SIM_STEADY_WITNESSES) && group->kind == SIM_SENTINEL &&
 	    group->views[0].host != 0) {
 		reset_witnesses(group);
+	} else if (dice_chance(dice, state.by_hand_percent)) {
+		if (chaos_operate(group, dice)) {
+			spread_news(group, dice);
+		}
 	} else if (roll < 20) {
 		change_master(group, slot, dice);
 	} else if (roll < 45) {
@@ -217,6 +269,8 @@ static void strike(struct sim_group *group, struct sim_dice *dice)
 	} else if (roll < 80 && group->kind == SIM_CLUSTER) {
 		sim_group_raise_epoch(group, slot);
 		spread_news(group, dice);
+	} else if (roll < 88 && group->kind == SIM_CLUSTER) {
+		tie_epochs(group, slot, dice);
 	} else {
 		sim_group_replicate(group, slot, machine % SIM_HOSTS);
 		sim_save(sim_group_master(group, slot)->index);
@@ -240,8 +294,9 @@ static void on_fate(void *data)
 void chaos_failovers_start(void)
 {
 	memset(&state, 0, sizeof state);
+	state.by_hand_percent = PICK(&chaos->dice, 0, 0, 30, 90);
 	for (unsigned i = 0; i < sim->group_count; i++) {
-		for (unsigned j = 0; j < MACHINES_MAX; j++) {
+		for (unsigned j = 0; j < CHAOS_MACHINES_MAX; j++) {
 			state.machines[i][j].group = sim->groups[i];
 			state.machines[i][j].index = j;
 		}
@@ -255,6 +310,8 @@ void chaos_failovers_start(void)
 void chaos_failovers_end(void)
 {
 	const struct sim_place_use *first = &sim->places[0];
+
+	chaos_operator_end();
 
 	for (unsigned i = 0; i < sim->group_count; i++) {
 		struct sim_group *group = sim->groups[i];

@@ -26,7 +26,7 @@ static void draw_url(struct sim_group *group, unsigned place, unsigned voters,
 	struct sim_url *url = sim_url_new(group, place, voters);
 
 	url->by_name = dice_chance(dice, 30);
-	if (group->kind == SIM_CLUSTER) {
+	if (group->kind == SIM_CLUSTER || dice_chance(dice, 30)) {
 		url->count = (unsigned)dice_between(dice, 1, SIM_HOSTS);
 	}
 	if (url->by_name && dice_chance(dice, 30)) {

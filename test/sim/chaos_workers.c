@@ -153,6 +153,9 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->deferred += more->deferred;
 	tally->unconfirmed += more->unconfirmed;
 	tally->stand_ins += more->stand_ins;
+	tally->by_hand += more->by_hand;
+	tally->strangers += more->strangers;
+	tally->continued += more->continued;
 }
 
 void chaos_sum_add(struct chaos_sum *sum, const struct chaos_sum *more)

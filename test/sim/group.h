@@ -7,6 +7,7 @@
 #define REDLOCK_TEST_GROUP_H
 
 #include "core/group/group.h"
+#include "core/group/succession.h"
 
 #define SIM_GROUPS_MAX 2
 #define SIM_URLS_MAX 2
@@ -17,14 +18,17 @@
 
 enum sim_group_kind { SIM_SENTINEL, SIM_CLUSTER, SIM_GROUP_KINDS };
 
-/* Which machine is the master of a slot. */
+/* Which machine is the master of a slot. The simulator's own epochs always rise. */
 struct sim_view {
 	unsigned host;
 	uint64_t epoch;
 };
 
 struct sim_epoch {
-	unsigned slot;
+	unsigned slot, host;
+	unsigned address; /* Of that master, as a number below SIM_HOSTS. */
+	unsigned generation;
+	uint64_t number;   /* What the witnesses call this epoch. Numbers may tie or be reset. */
 	uint64_t first;	   /* The epoch in which its master replaced another one, or 0. */
 	uint64_t known_us; /* Since when a majority of the witnesses has known of it. */
 };
@@ -33,6 +37,7 @@ struct sim_epoch {
 struct sim_testimony {
 	uint64_t asked_us; /* By the client's clock. */
 	unsigned total;
+	uint64_t process; /* As in struct rlk_master. */
 	struct sim_view views[RLK_VOTERS_MAX];
 };
 
@@ -41,7 +46,9 @@ struct sim_witness {
 	struct sim_view views[RLK_VOTERS_MAX];
 	bool knows[SIM_MACHINES_MAX];
 	bool up;
-	unsigned resets; /* How often it has closed all connections. */
+	bool is_retired;	 /* It has gone for good. */
+	uint64_t blind_until_us; /* A Sentinel does not know its master's run_id until then. */
+	unsigned resets;	 /* How often it has closed all connections. */
 	unsigned asked;
 };
 
@@ -49,10 +56,28 @@ struct sim_group {
 	unsigned index, machines, slots;
 	enum sim_group_kind kind;
 	uint64_t epoch;
-	unsigned names;			       /* The number of IDs that were given out. */
+	unsigned names;	  /* The number of IDs that were given out. */
+	uint64_t news_us; /* When a witness last learned of an epoch of the first slot, or came or
+			     went. */
+	unsigned generation;		       /* How often it was rebuilt. */
+	unsigned addresses[SIM_HOSTS];	       /* Of each machine's data server. */
 	struct sim_view views[RLK_VOTERS_MAX]; /* The truth. */
 	struct sim_witness witnesses[SIM_MACHINES_MAX];
 	struct sim_epoch epochs[SIM_EPOCHS_MAX];
+};
+
+/* What the server of another group has in common with the witness whose address it has taken. */
+enum sim_tie {
+	SIM_NO_TIE,
+	SIM_SAME_ID,   /* It is that server, and has changed groups. */
+	SIM_KNOWS_BOTH /* It also knows that group's witnesses, as Sentinels soon do. */
+};
+
+/* A second group, of which only the witnesses exist: a client must never get to its master. */
+struct sim_strangers {
+	unsigned count; /* 0: there is none. Else the last address in the URL leads to one of them.
+			 */
+	enum sim_tie tie;
 };
 
 struct sim_url {
@@ -61,6 +86,7 @@ struct sim_url {
 	unsigned machines[SIM_HOSTS]; /* Where the listed addresses lead. */
 	bool by_name;		      /* They differ from those that the witnesses announce. */
 	bool tags_keys;
+	struct sim_strangers strangers;
 };
 
 struct sim_place_use {
@@ -75,6 +101,15 @@ struct sim_group_link {
 	const struct sim_url *url;
 	unsigned missing;			     /* In the last warning. */
 	struct sim_testimony said[SIM_MACHINES_MAX]; /* The latest that it has read. */
+	bool has_met_own;			     /* The URL's first address has answered. */
+	bool has_met_strangers;
+	bool was_told_of_stranger, was_told_to_list_all;
+	unsigned generation; /* Of the group, at the last connection to a master. */
+	uint64_t rebuilt_us; /* When it began the first one after a rebuild, or 0. */
+	/* By the first voter's connections: the last master, and when it last tried that one and
+	 * the one before. */
+	unsigned host;
+	uint64_t tried_us, tried_former_us;
 };
 
 /* group.c: the servers. Slot i begins on machine i, in a term that is long past its guard. */
@@ -91,6 +126,17 @@ void sim_group_fail_over(struct sim_group *group, unsigned slot, unsigned host);
 void sim_group_move_slot(struct sim_group *group, unsigned slot, unsigned host);
 /* The master has imported an unrelated slot. */
 void sim_group_raise_epoch(struct sim_group *group, unsigned slot);
+/* So do the next three, but not with a higher number, or not after a promotion. */
+/* SENTINEL REMOVE and MONITOR: the number is 0 again. */
+void sim_group_repoint(struct sim_group *group, unsigned host);
+/* The master's address passes to @host. The number stays, and so do the old connections. */
+void sim_group_pass_address(struct sim_group *group, unsigned host);
+/* A former Cluster master that was never a replica wins a tie of epochs. */
+void sim_group_win_back(struct sim_group *group, unsigned slot, unsigned host);
+/* All machines start again at their addresses, empty and with new IDs. */
+void sim_group_rebuild(struct sim_group *group);
+/* A majority of the witnesses that have not retired. */
+unsigned sim_group_quorum(const struct sim_group *group);
 /* The witness hears the truth. In a Cluster, that also demotes its server. */
 void sim_group_learn(struct sim_group *group, unsigned machine);
 /* The machine becomes a replica for the slots that it has lost. */
@@ -99,6 +145,8 @@ void sim_group_demote(struct sim_group *group, unsigned host);
 void sim_group_settle(struct sim_group *group);
 void sim_group_stop(struct sim_group *group, unsigned host, enum sim_memory memory, bool quietly);
 void sim_group_start(struct sim_group *group, unsigned host);
+/* Gives it the ID that goes with its address. */
+void sim_member_name(struct rlk_member *member, unsigned generation);
 /* A witness with a new ID and address, which knows those that are up, and is known to them. */
 void sim_group_join(struct sim_group *group, unsigned machine);
 /* SENTINEL RESET or CLUSTER FORGET: this witness forgets those that are down. */
@@ -106,14 +154,18 @@ void sim_group_forget(struct sim_group *group, unsigned machine);
 /* What "redlock admit" does. Returns whether the master's term is admitted. */
 bool sim_group_admit(struct sim_group *group, unsigned slot);
 /* The term script, at the node_now_us of @enrolment. Returns false if it fails. */
-bool sim_term_script(struct sim_server *server, uint64_t epoch, bool admits,
+bool sim_term_script(struct sim_server *server, const struct rlk_term_claim *claim, bool admits,
 		     struct rlk_enrolment *enrolment);
-/* The same for an ordinary login, which admits nothing. */
-bool sim_term_enrol(struct sim_server *server, uint64_t epoch, struct rlk_enrolment *enrolment);
+/* What lib/redis/group/term_record.c does at a login. Returns false if that fails. */
+bool sim_term_enrol(struct sim_conn *conn, struct rlk_enrolment *enrolment);
+/* What it finds at a poll. */
+bool sim_term_is_unchanged(const struct sim_conn *conn);
 
 /* witness.c: the clients' side. */
 /* The core's port prepare(). */
 void sim_group_prepare(void *world, unsigned node);
+/* NULL unless the connection is by a group's URL. */
+struct sim_group_link *sim_conn_link(const struct sim_conn *conn);
 /* Decide where a new connection leads. */
 void sim_conn_route(struct sim_conn *conn);
 /* No packet passes between the client and the machine. */

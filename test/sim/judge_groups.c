@@ -4,7 +4,10 @@
  *      ends 3 s, less drift, after the first of them was asked.
  *   2. It ends at once if the master itself has reported a later epoch.
  *   3. It lasts while all witnesses have named the master within that time.
- *   4. Of two URLs in one list, the second has no vote once a witness has answered for both.
+ *   4. Of two URLs in one list, the second has no vote once a witness has answered for both,
+ *      and the first has led to a master.
+ *   5. A master's answers count for at most 3 s after it became a replica, even if it is promoted.
+ *   6. A login does not overwrite the term of a later epoch.
  *
  * The other judges may read a node's trust from the core, because it is checked here. */
 #include "judge.h"
@@ -18,9 +21,10 @@ static bool is_known(const struct sim_group *group, unsigned slot, uint64_t epoc
 	unsigned informed = 0;
 
 	for (unsigned i = 0; i < group->machines; i++) {
-		informed += group->witnesses[i].views[slot].epoch >= epoch;
+		informed += !group->witnesses[i].is_retired &&
+			    group->witnesses[i].views[slot].epoch >= epoch;
 	}
-	return 2 * informed > group->machines;
+	return informed >= sim_group_quorum(group);
 }
 
 void sim_groups_changed(struct sim_group *group)
@@ -37,6 +41,17 @@ void sim_groups_changed(struct sim_group *group)
 uint64_t sim_groups_reign_us(const struct sim_group *group, uint64_t epoch)
 {
 	return group->epochs[group->epochs[epoch].first].known_us;
+}
+
+void sim_groups_term_written(const struct sim_conn *conn, const struct sim_term *was)
+{
+	const struct sim_server *server = &sim->servers[conn->server];
+
+	sim_fail_if(was->epoch > conn->epoch && was->epoch != server->data.term.epoch &&
+			    strcmp(was->run_id, server->run_id) == 0 &&
+			    was->born_us == server->data.born_us,
+		    "client %u overwrites a later term on node %u", conn->client->index,
+		    server->index);
 }
 
 /* ---- Trust ----------------------------------------------------------------------------------- */
@@ -83,11 +98,12 @@ static bool all_vouch(const struct sim_conn *conn, const struct sim_group_link *
 
 	for (unsigned i = 0; i < link->url->group->machines; i++) {
 		if (link->said[i].views[slot].epoch != conn->epoch ||
+		    link->said[i].process != link->said[0].process ||
 		    link->said[i].asked_us <= since_us) {
 			return false;
 		}
 	}
-	return true;
+	return !link->has_met_strangers; /* SIM_STABLE_ADDRESSES */
 }
 
 static void check_trust(const struct sim_conn *conn, const struct sim_group_link *link)
@@ -98,16 +114,25 @@ static void check_trust(const struct sim_conn *conn, const struct sim_group_link
 	uint64_t believed_us = client->nodes[conn->node].term.trusted_until_us;
 	uint64_t now_us = sim_client_now(client);
 
+	if (conn->dead || (client->nodes[conn->node].state != RLK_UP && believed_us > now_us)) {
+		return; /* No answer can come. */
+	}
 	if (believed_us <= now_us) {
 		sim_fail_if(all_vouch(conn, link, server->slot),
 			    "client %u distrusts node %u, which its witnesses have confirmed",
 			    client->index, server->index);
 		return;
 	}
+	sim_fail_if(server->promotion != conn->promotion &&
+			    sim->now_us >= server->lost_us + TRUST_MS * UINT64_C(1000) &&
+			    now_us < rlk_term_counts_until_us(&client->nodes[conn->node].term),
+		    "client %u trusts node %u, which has been a replica", client->index,
+		    server->index);
 	sim_fail_if(believed_us > client->trusted_us[server->group->index][conn->epoch],
 		    "client %u trusts node %u for longer than a majority vouches for it",
 		    client->index, server->index);
-	sim_fail_if(server->group->kind == SIM_CLUSTER &&
+	/* SIM_STABLE_ADDRESSES: a stranger's answer may have replaced the master's. */
+	sim_fail_if(server->group->kind == SIM_CLUSTER && !link->has_met_strangers &&
 			    own->views[server->slot].epoch > conn->epoch &&
 			    now_us < own->asked_us + sim_validity_us(client, TRUST_MS),
 		    "client %u trusts node %u, which has reported a later epoch", client->index,
@@ -121,7 +146,7 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 	if (first == NULL || second == NULL || first->url->group != second->url->group ||
 	    client->changes.begun > 0 || client->lists[0].lists.nodes[1] != 0 ||
 	    sim->places[client->route[node]].url != second->url ||
-	    client->nodes[node].state != RLK_UP) {
+	    client->nodes[node].state != RLK_UP || first->tried_us == 0) {
 		return;
 	}
 	for (unsigned i = 0; i < first->url->group->machines; i++) {
@@ -137,8 +162,7 @@ void sim_groups_turn(const struct sim_client *client)
 		const struct sim_conn *conn = client->links[i].conn;
 
 		if (conn != NULL && conn->epoch != 0) {
-			check_trust(conn,
-				    client->groups[sim->places[client->route[i]].url - sim->urls]);
+			check_trust(conn, sim_conn_link(conn));
 			check_listed_twice(client, i);
 		}
 	}

@@ -63,6 +63,10 @@ static void add_reign(struct sim_conn *conn, const struct rlk_enrolment *enrolme
 	if (!enrolment->term_admitted) {
 		standing->fence_floor = enrolment->term_us + TRUST_US + RLK_FENCE_DELTA_US;
 	}
+	if (!conn->detached && sim_conn_link(conn)->rebuilt_us != 0) {
+		standing->ordinary_us = later(standing->ordinary_us,
+					      sim_conn_link(conn)->rebuilt_us + max_ttl_us(conn));
+	}
 	sim_fail_if(reign_us != 0 && enrolment->term_us < sim_clock_at(&server->clock, reign_us),
 		    "node %u continues a term from before it replaced another master",
 		    server->index);
@@ -134,7 +138,7 @@ static void check_long_enough(const struct sim_conn *conn)
 
 void sim_guard_rechecked(struct sim_conn *conn)
 {
-	if (conn->was_admitted && conn->epoch == 0) {
+	if (conn->was_admitted) {
 		conn->standing.early_us = conn->standing.ordinary_us = conn->standing.switch_us;
 	}
 	check_long_enough(conn);
@@ -163,6 +167,11 @@ static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolmen
 		sim_client_now(client) + (left_us == 0 ? 0 : with_drift_us(conn, left_us));
 	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
 
+	/* Law of silence: the client's former group may only be cut off. */
+	if (conn->epoch != 0 && sim->servers[conn->server].group->generation > 0) {
+		until_us = later(until_us, sim_client_now(client) + with_drift_us(conn, TRUST_US) +
+						   with_drift_us(conn, max_ttl_us(conn)));
+	}
 	/* Law of silence: a client cannot tell when a server took over, nor which one it replaced
 	 * during a detour. */
 	if (changed_us != 0 && conn->epoch == 0) {

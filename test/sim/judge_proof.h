@@ -44,6 +44,7 @@ uint64_t sim_groups_reign_us(const struct sim_group *group, uint64_t epoch);
 /* A client reads an answer. */
 void sim_groups_testified(struct sim_client *client, struct sim_group_link *link, unsigned machine,
 			  const struct sim_testimony *said);
+void sim_groups_term_written(const struct sim_conn *conn, const struct sim_term *was);
 void sim_groups_turn(const struct sim_client *client);
 
 /* ---- judge_votes.c: which grants a client has read ------------------------------------------- */

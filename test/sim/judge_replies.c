@@ -140,7 +140,8 @@ bool sim_reply_is_confirmed(const struct sim_conn *conn)
 	const struct rlk_node *node = &conn->client->nodes[conn->node];
 	const struct rlk_node *voter = node->term.group != NULL ? node : node->stand_in.principal;
 
-	return voter == NULL || sim_client_now(conn->client) < voter->term.trusted_until_us;
+	return voter == NULL ||
+	       sim_client_now(conn->client) < rlk_term_counts_until_us(&voter->term);
 }
 
 static void note_look(struct sim_lock *lock, const struct sim_conn *conn,

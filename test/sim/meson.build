@@ -38,6 +38,7 @@ chaos_sources = files(
   'chaos_minority.c', 'chaos_play.c', 'chaos_recovery.c', 'chaos_rival.c', 'chaos_setup.c',
   'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
   'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c', 'calm_burst.c', 'calm_turns.c',
+  'chaos_operator.c',
   'calm_crowd.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)

@@ -16,7 +16,9 @@ enum sim_message_kind {
 	SIM_MAY_NOT,
 	SIM_CALL,
 	SIM_RECHECK,
-	SIM_RECHECKED
+	SIM_RECHECKED,
+	SIM_UNCHANGED, /* The answers of a group's master to SIM_RECHECK. */
+	SIM_CHANGED
 };
 
 /* Of a new one, only the first four are set. */

@@ -59,7 +59,6 @@ struct sim_term {
 	char run_id[RLK_RUN_ID_MAX];
 	uint64_t born_us, epoch, since_us;
 	bool admitted;
-	bool has_moved; /* With its slot, as the encoding of ":term:here" shows. */
 };
 
 /* What a node knows; what of it survives a crash is the crash's business. */

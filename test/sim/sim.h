@@ -79,8 +79,9 @@ struct sim_conn {
 	bool was_admitted;	     /* Since the login, as a recheck has found. */
 	char run_id[RLK_RUN_ID_MAX]; /* Of the process that it has logged in to. */
 	unsigned promotion, run;
-	uint64_t epoch; /* In which a group has confirmed the server; else 0. */
-	bool term_admitted;
+	uint64_t epoch;		     /* In which a group has confirmed the server; else 0. */
+	struct sim_term term;	     /* As its login has left it. */
+	struct rlk_term_claim claim; /* What it makes of the master, in case the client lets go. */
 	struct sim_queue to_server, to_client;
 };
 
@@ -350,6 +351,9 @@ struct sim_tally {
 
 	uint64_t failovers; /* Of groups. */
 	uint64_t moved_slots;
+	uint64_t by_hand;   /* Changes by an operator. */
+	uint64_t strangers; /* Answers of another group. */
+	uint64_t continued; /* Terms that went on in a new epoch. */
 	uint64_t partitions;
 	uint64_t terms;	      /* Begun by a login. */
 	uint64_t admitted;    /* Terms. */

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "core/list.h"
+#include "core/validity.h"
 #include "message.h"
 
 #define LISTED_NAME "name"
+#define FOREIGN_NAME "foreign"
+#define FOREIGN_PORT 90000
 
 struct entry {
 	struct rlk_witness core;
@@ -21,6 +24,11 @@ struct sim_question {
 	struct sim_group_link *link;
 	struct entry *entry; /* NULL: the client has hung up. */
 	unsigned machine;
+	bool is_foreign;    /* It is answered by a stranger: by the first, unless the address is of
+			       their own. */
+	bool is_sure;	    /* No partition holds up its answer. */
+	uint64_t answer_us; /* When that arrives, or 0. */
+	unsigned generation;
 	bool refused;
 	bool parked; /* It has arrived at a client that is paused. */
 	struct sim_testimony said;
@@ -50,7 +58,9 @@ static bool arrives(struct sim_question *question, sim_event_fn *again)
 		forget(question);
 		return false;
 	}
-	cut_us = question->client->cut_off_us[question->link->url->group->index][question->machine];
+	cut_us = question->is_sure ? 0
+				   : question->client->cut_off_us[question->link->url->group->index]
+								 [question->machine];
 	if (cut_us > sim->now_us) {
 		sim_at(cut_us, again, question);
 	}
@@ -59,42 +69,144 @@ static bool arrives(struct sim_question *question, sim_event_fn *again)
 
 /* ---- The answer ------------------------------------------------------------------------------ */
 
-static void describe_master(const struct sim_group *group, const struct sim_view *view,
-			    struct rlk_master *master)
+static struct rlk_member member_of(const struct sim_question *question, unsigned machine)
 {
-	if (group->kind == SIM_CLUSTER) {
-		master->server = group->witnesses[view->host].member;
-	} else {
-		master->server.address = (struct rlk_address){"server", 1000 + view->host};
+	const struct sim_group *group = question->link->url->group;
+	struct rlk_member member = group->witnesses[machine].member;
+
+	if (question->generation != group->generation) {
+		sim_member_name(&member, question->generation);
 	}
-	master->epoch = view->epoch;
+	return member;
 }
 
-static void testify(struct sim_question *question)
+static void describe_master(const struct sim_question *question, unsigned slot,
+			    struct rlk_master *master)
 {
-	static struct rlk_member others[SIM_MACHINES_MAX];
 	const struct sim_group *group = question->link->url->group;
-	struct rlk_testimony said = {.total = 1};
+	const struct sim_epoch *epoch = &group->epochs[question->said.views[slot].epoch];
 
-	memcpy(said.id, group->witnesses[question->machine].member.id, sizeof said.id);
-	for (unsigned slot = 0; slot < group->slots; slot++) {
-		describe_master(group, &question->said.views[slot], &said.masters[slot]);
+	if (group->kind == SIM_CLUSTER) {
+		master->server = member_of(question, epoch->host);
+	} else {
+		master->server.address = (struct rlk_address){"server", 1000 + epoch->address};
 	}
+	master->epoch = epoch->number;
+	master->process = question->said.process;
+}
+
+static void add_known(const struct sim_question *question, struct rlk_testimony *said,
+		      struct rlk_member *others)
+{
+	const struct sim_group *group = question->link->url->group;
+
 	for (unsigned i = 0; i < group->machines; i++) {
 		if (question->knows[i] && i != question->machine) {
-			others[said.total++ - 1] = group->witnesses[i].member;
-			said.down += !group->witnesses[i].up;
+			others[said->total++ - 1] = member_of(question, i);
+			said->down += !group->witnesses[i].up;
 		}
 	}
-	question->said.total = said.total;
-	sim_groups_testified(question->client, question->link, question->machine, &question->said);
+}
+
+static void testify(struct sim_question *question, struct rlk_testimony *said,
+		    struct rlk_member *others)
+{
+	struct sim_group_link *link = question->link;
+
+	memcpy(said->id, member_of(question, question->machine).id, sizeof said->id);
+	for (unsigned slot = 0; slot < link->url->group->slots; slot++) {
+		describe_master(question, slot, &said->masters[slot]);
+	}
+	add_known(question, said, others);
+	question->said.total = said->total;
+	link->has_met_own |= &question->entry->core == link->core.witnesses.at[0];
+	/* The client ignores an answer with another ID than the one that was announced. */
+	if (question->entry->core.listed ||
+	    strcmp(question->entry->core.member.id, said->id) == 0) {
+		sim_groups_testified(question->client, link, question->machine, &question->said);
+	}
+}
+
+static struct rlk_member stranger_of(const struct sim_question *question, unsigned index)
+{
+	const struct sim_url *url = question->link->url;
+	struct rlk_member member = {.address = {FOREIGN_NAME, FOREIGN_PORT + index}};
+
+	sim_member_name(&member, 0);
+	if (index == 0 && url->strangers.tie != SIM_NO_TIE) {
+		memcpy(member.id, member_of(question, question->machine).id, sizeof member.id);
+	}
+	return member;
+}
+
+static void testify_as_stranger(struct sim_question *question, struct rlk_testimony *said,
+				struct rlk_member *others)
+{
+	const struct sim_url *url = question->link->url;
+	unsigned self =
+		(unsigned)rlk_until(question->entry->core.member.address.port, FOREIGN_PORT);
+
+	memcpy(said->id, stranger_of(question, self).id, sizeof said->id);
+	for (unsigned slot = 0; slot < url->group->slots; slot++) {
+		said->masters[slot].server = stranger_of(question, 1);
+	}
+	for (unsigned i = 0; i < url->strangers.count; i++) {
+		if (i != self) {
+			others[said->total++ - 1] = stranger_of(question, i);
+		}
+	}
+	if (self == 0 && url->strangers.tie == SIM_KNOWS_BOTH) {
+		add_known(question, said, others);
+	}
+	question->link->has_met_strangers = true;
+	sim->tally.strangers++;
+}
+
+/* It is assumed that a stranger is not the only one to answer a new client in time. */
+static bool may_hear_stranger(const struct sim_question *question)
+{
+	const struct entry *first = (const struct entry *)question->link->core.witnesses.at[0];
+	struct sim_question *own = first->question;
+
+	if (question->link->has_met_own || !sim_assumes(SIM_STABLE_ADDRESSES)) {
+		return true;
+	}
+	if (own == NULL || own->refused || own->answer_us < sim->now_us ||
+	    first->core.failures > 0) {
+		return false;
+	}
+	own->is_sure = sim_clock_at(&own->client->clock, own->answer_us) <
+		       own->said.asked_us + rlk_us(sim->config.connect_timeout_ms) / 4;
+	return own->is_sure;
+}
+
+static void read_answer(struct sim_question *question)
+{
+	static const struct rlk_node_error lost = {REDLOCK_NODE_ERROR_OTHER, "connection lost"},
+					   refused = {REDLOCK_NODE_ERROR_REFUSED,
+						      "connection refused"};
+	static struct rlk_member others[SIM_MACHINES_MAX];
+	const struct sim_url *url = question->link->url;
+	struct rlk_testimony said = {.total = 1};
+
+	if (question->refused ||
+	    (question->is_foreign && (url->strangers.count == 0 || !may_hear_stranger(question)))) {
+		rlk_group_failed(&question->link->core, &question->entry->core,
+				 url->group->witnesses[question->machine].is_retired ? &refused
+										     : &lost);
+		return;
+	}
+	if (question->is_foreign) {
+		testify_as_stranger(question, &said, others);
+	} else {
+		testify(question, &said, others);
+	}
 	rlk_group_answered(&question->link->core, &question->entry->core, &said, others,
 			   said.total - 1);
 }
 
 static void on_answer(void *data)
 {
-	static const struct rlk_node_error refused = {.text = "connection refused"};
 	struct sim_question *question = data;
 
 	if (!arrives(question, on_answer)) {
@@ -105,11 +217,7 @@ static void on_answer(void *data)
 		return;
 	}
 	question->entry->question = NULL;
-	if (question->refused) {
-		rlk_group_failed(&question->link->core, &question->entry->core, &refused);
-	} else {
-		testify(question);
-	}
+	read_answer(question);
 	sim_client_wake(question->client);
 	forget(question);
 }
@@ -131,23 +239,35 @@ static void on_question(void *data)
 	struct sim_question *question = data;
 	struct entry *entry = question->entry;
 	struct sim_witness *witness;
+	struct sim_group *group;
 
 	if (!arrives(question, on_question)) {
 		return;
 	}
-	witness = &question->link->url->group->witnesses[question->machine];
+	group = question->link->url->group;
+	witness = &group->witnesses[question->machine];
 	witness->asked++;
 	question->refused = !witness->up || (entry->connected && entry->resets != witness->resets);
 	entry->connected = true;
 	entry->resets = witness->resets;
 	memcpy(question->said.views, witness->views, sizeof witness->views);
 	memcpy(question->knows, witness->knows, sizeof witness->knows);
-	sim_at(arrival_us(question->client), on_answer, question);
+	question->generation = group->generation;
+	if (group->kind == SIM_SENTINEL && sim->now_us >= witness->blind_until_us) {
+		const char *run_id = sim_group_server(group, 0, witness->views[0].host)->run_id;
+
+		question->said.process = rlk_id_digest(run_id, strlen(run_id));
+	}
+	question->answer_us = arrival_us(question->client);
+	sim_at(question->answer_us, on_answer, question);
 }
 
 /* SIM_MACHINES_MAX: nothing answers there. */
 static unsigned find_machine(const struct sim_url *url, const struct rlk_address *address)
 {
+	if (address->port >= FOREIGN_PORT) {
+		return url->machines[url->count - 1];
+	}
 	if (strcmp(address->host, LISTED_NAME) == 0) {
 		return url->machines[address->port - 1];
 	}
@@ -175,6 +295,9 @@ static void ask(struct rlk_group *group, struct rlk_witness *witness)
 	question->link = link;
 	question->entry = entry;
 	question->machine = machine;
+	question->is_foreign = witness->member.address.port >= FOREIGN_PORT ||
+			       (link->url->strangers.count > 0 &&
+				witness == group->witnesses.at[link->url->count - 1]);
 	question->said.asked_us = sim_client_now(question->client);
 	RLK_LIST_ADD(sim->questions, question);
 	sim_at(arrival_us(question->client), on_question, question);
@@ -199,11 +322,22 @@ static void explain(const struct rlk_group *group, unsigned voter, struct rlk_no
 	sim->tally.unconfirmed++;
 }
 
-static void warn(const struct rlk_group *group, unsigned missing)
+static struct sim_group_link *link_of(const struct rlk_group *group)
 {
 	const struct sim_client *client = group->cluster->world;
 
-	client->groups[((const struct sim_group_link *)group)->url - sim->urls]->missing = missing;
+	return client->groups[((const struct sim_group_link *)group)->url - sim->urls];
+}
+
+static void warn(const struct rlk_group *group, unsigned missing)
+{
+	link_of(group)->missing = missing;
+}
+
+static void warn_of_url(const struct rlk_group *group, const struct rlk_witness *stranger)
+{
+	link_of(group)->was_told_of_stranger |= stranger != NULL && stranger->listed;
+	link_of(group)->was_told_to_list_all |= stranger == NULL;
 }
 
 /* ---- A client's groups ----------------------------------------------------------------------- */
@@ -217,6 +351,7 @@ static void open_link(struct sim_client *client, struct sim_group_link *link,
 		.hang_up = hang_up,
 		.explain = explain,
 		.warn = warn,
+		.warn_of_url = warn_of_url,
 	};
 	struct rlk_address addresses[SIM_HOSTS];
 
@@ -253,16 +388,70 @@ void sim_group_prepare(void *world, unsigned node)
 	rlk_group_attach(&(*link)->core, place->slot, &client->nodes[node]);
 }
 
+struct sim_group_link *sim_conn_link(const struct sim_conn *conn)
+{
+	const struct sim_url *url = sim->places[conn->client->route[conn->node]].url;
+
+	return url != NULL ? conn->client->groups[url - sim->urls] : NULL;
+}
+
+/* The latest epoch that the client may mean. */
+static uint64_t find_epoch(const struct sim_group *group, unsigned slot,
+			   const struct rlk_master *master)
+{
+	uint64_t found = 0;
+
+	for (uint64_t i = 1; i <= group->epoch; i++) {
+		const struct sim_epoch *epoch = &group->epochs[i];
+		const char *run_id = sim_group_server(group, slot, epoch->host)->run_id;
+
+		if (epoch->slot == slot && epoch->number == master->epoch &&
+		    epoch->address == master->server.address.port % 1000 &&
+		    (found == 0 || master->process == 0 ||
+		     master->process == rlk_id_digest(run_id, strlen(run_id)))) {
+			found = i;
+		}
+	}
+	return found;
+}
+
+static void note_try(struct sim_group_link *link, const struct sim_epoch *epoch)
+{
+	if (link->tried_us != 0 && link->generation != epoch->generation) {
+		link->rebuilt_us = sim->now_us;
+	}
+	if (link->host != epoch->host) {
+		link->tried_former_us = link->tried_us;
+	}
+	link->generation = epoch->generation;
+	link->host = epoch->host;
+	link->tried_us = sim->now_us;
+}
+
+static unsigned route_to_master(struct sim_conn *conn, const struct sim_place_use *place)
+{
+	struct sim_group_link *link = sim_conn_link(conn);
+	const struct rlk_master *master = &link->core.masters[place->slot];
+	const struct sim_group *group = place->group;
+	unsigned host = 0;
+
+	sim_fail_if(master->server.address.port >= FOREIGN_PORT, "client %u follows another group",
+		    conn->client->index);
+	while (group->addresses[host] != master->server.address.port % 1000) {
+		host++;
+	}
+	conn->epoch = find_epoch(group, place->slot, master);
+	conn->claim.epoch = master->epoch;
+	conn->run = sim_group_server(group, place->slot, host)->runs;
+	note_try(link, &group->epochs[conn->epoch]);
+	return host;
+}
+
 void sim_conn_route(struct sim_conn *conn)
 {
 	const struct sim_place_use *place = &sim->places[conn->client->route[conn->node]];
-	const struct rlk_term *term = &conn->client->nodes[conn->node].term;
-	unsigned host = place->host;
+	unsigned host = place->url != NULL ? route_to_master(conn, place) : place->host;
 
-	if (place->url != NULL) {
-		host = term->group->masters[term->voter].server.address.port % 1000;
-		conn->epoch = term->group->masters[term->voter].epoch;
-	}
 	conn->server = place->group == NULL
 			       ? conn->client->leads_to[conn->client->route[conn->node]]
 			       : sim_group_server(place->group, place->slot, host)->index;

@@ -17,6 +17,9 @@
  * confirmed the new master, none can confirm the old one again. Nothing depends on elections,
  * replication or the servers' timeouts.
  *
+ * Neither an address nor an epoch proves that this is still the same group, process or data. For
+ * that, see strangers.c, succession.c and term.c.
+ *
  * This file decides when to ask the witnesses, and when a voter connects or disconnects. All of
  * that happens in one timer, so the driver's events never call back into the driver. */
 #include "group.h"
@@ -24,6 +27,8 @@
 #include <inttypes.h>
 
 #include "../validity.h"
+#include "strangers.h"
+#include "succession.h"
 
 #define POLL_US 1000000
 /* The interval while a voter is in trouble. */
@@ -34,6 +39,8 @@
 #define BLOCKED_US 50000
 #define WARN_AFTER_POLLS 10
 #define SENTINELS_MIN 3
+
+static const struct rlk_node_error silent = {REDLOCK_NODE_ERROR_NO_ANSWER, "no answer in time"};
 
 static uint64_t earlier(uint64_t a_us, uint64_t b_us)
 {
@@ -66,6 +73,10 @@ void rlk_group_answered(struct rlk_group *group, struct rlk_witness *witness,
 	if (!rlk_witnesses_note(&group->witnesses, witness, said, others, count)) {
 		rlk_group_failed(group, witness, &replaced);
 		return;
+	}
+	rlk_strangers_mark(&group->witnesses, witness);
+	if (!(witness->stranger && group->witnesses.settled) && said->total <= RLK_GROUP_MAX) {
+		rlk_witnesses_adopt(&group->witnesses, others, count);
 	}
 	witness->busy = false;
 	witness->failures = 0;
@@ -105,9 +116,6 @@ static bool is_due(const struct rlk_group *group, const struct rlk_witness *witn
 
 static void tend(struct rlk_group *group, struct rlk_witness *witness, uint64_t now_us)
 {
-	static const struct rlk_node_error silent = {REDLOCK_NODE_ERROR_NO_ANSWER,
-						     "no answer in time"};
-
 	if (witness->busy && now_us < witness->deadline_us) {
 		return;
 	}
@@ -147,7 +155,7 @@ static struct census take_census(const struct rlk_group *group)
 		const struct rlk_witness *witness = group->witnesses.at[i];
 
 		census.busy += witness->busy;
-		if (rlk_witness_answers(witness)) {
+		if (rlk_witness_answers(witness) && !witness->stranger) {
 			census.answering++;
 			census.down =
 				witness->said.down > census.down ? witness->said.down : census.down;
@@ -170,8 +178,20 @@ static void warn_of_missing(const struct rlk_group *group, const struct census *
 	if (group->incomplete_polls < WARN_AFTER_POLLS && census->down < missing) {
 		missing = census->down;
 	}
-	if (missing > 0 && census->answering >= rlk_witnesses_needed(&group->witnesses)) {
+	if (missing > 0 && !group->witnesses.disputed &&
+	    census->answering >= rlk_witnesses_needed(&group->witnesses)) {
 		group->ports->warn(group, missing);
+	}
+}
+
+static void warn_of_url(const struct rlk_group *group)
+{
+	const struct rlk_witnesses *all = &group->witnesses;
+	const struct rlk_witness *stranger = rlk_strangers_culprit(all);
+
+	if (all->settled &&
+	    (stranger != NULL || (group->name != 0 && all->reported > all->fewest))) {
+		group->ports->warn_of_url(group, stranger);
 	}
 }
 
@@ -224,42 +244,47 @@ static void reconnect_now(struct rlk_node *node)
 	}
 }
 
-/* Even if only the epoch is new, the server may have been a replica since the login. */
-static void leave_former_master(struct rlk_node *node)
+static void log_in_again(struct rlk_node *node, const struct rlk_node_error *why)
 {
-	static const struct rlk_node_error changed = {REDLOCK_NODE_ERROR_OTHER,
-						      "the group has a new master"};
-
-	node->term.trusted_until_us = 0;
 	if (node->state == RLK_UP) {
 		disconnect(node);
 		rlk_retry_reset(&node->reconnect);
-		node->suspect = false; /* Requests may wait for the new one. */
-		rlk_node_down(node, &changed);
+		node->suspect = false; /* Requests may wait for the new connection. */
+		rlk_node_down(node, why);
 	} else if (node->state == RLK_CONNECTING && node->reconnect_us == RLK_NEVER) {
 		disconnect(node);
+		rlk_term_lost(node);
 		node->term.seeking = true;
 	}
 	reconnect_now(node);
 }
 
-static void confirm(struct rlk_node *node, const struct rlk_tally *tally)
+static void confirm(struct rlk_node *node, const struct rlk_tally *tally, uint64_t now_us)
 {
-	struct rlk_master *master = &node->term.group->masters[node->term.voter];
+	static const struct rlk_node_error changed = {REDLOCK_NODE_ERROR_OTHER,
+						      "the group has a new master"};
+	struct rlk_group *group = node->term.group;
+	struct rlk_master *master = &group->masters[node->term.voter];
 
-	if (!rlk_master_same(master, tally->master)) {
+	if (rlk_succession_confirm(node, tally, now_us)) {
 		rlk_trace(node->cluster, "node %u: the master is %s:%u, in epoch %" PRIu64,
 			  node->index + 1, tally->master->server.address.host,
 			  tally->master->server.address.port, tally->master->epoch);
-		leave_former_master(node);
+		node->term.trusted_until_us = 0;
+		log_in_again(node, &changed);
 	} else if (node->term.unconfirmed) {
 		reconnect_now(node);
 	}
-	*master = *tally->master;
-	node->term.unconfirmed = false;
-	if (tally->trusted_until_us > node->term.trusted_until_us) {
+	if (tally->trusted_until_us > node->term.trusted_until_us ||
+	    master->process != tally->master->process) {
 		node->term.trusted_until_us = tally->trusted_until_us;
 	}
+	*master = *tally->master;
+	node->term.unconfirmed = false;
+	if (rlk_term_counts_until_us(&node->term) != 0) {
+		node->term.succession.unbroken_until_us = rlk_term_counts_until_us(&node->term);
+	}
+	rlk_strangers_settle(&group->witnesses, &group->masters[0]);
 }
 
 /* The requests that have waited get the node timeout from now on. */
@@ -288,6 +313,7 @@ static void resume(struct rlk_node *node, uint64_t now_us)
 	}
 	if (term->seeking) {
 		term->seeking = false;
+		term->check_us = now_us;
 		cluster->ports->connect(cluster->world, node->index);
 	}
 }
@@ -300,6 +326,8 @@ static bool wants_master(const struct rlk_node *node)
 static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
 {
 	static const struct rlk_node_error no_memory = {REDLOCK_NODE_ERROR_OTHER, "out of memory"};
+	static const struct rlk_node_error outdated = {REDLOCK_NODE_ERROR_OTHER,
+						       "the master has changed since the login"};
 	struct rlk_term *term = &node->term;
 	struct rlk_group *group = term->group;
 	struct rlk_tally tally = rlk_witnesses_tally(&group->witnesses, term->voter, now_us);
@@ -307,18 +335,21 @@ static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
 	if (term->overflowed) {
 		disconnect(node);
 		rlk_node_down(node, &no_memory);
+	} else if (term->outdated) {
+		log_in_again(node, &outdated);
 	}
 	if (node->is_duplicate) { /* Its requests go to another node: see stand_in.c. */
 		group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
 	}
 	if (tally.trusted_until_us != 0 &&
 	    !rlk_master_has_moved_on(&group->witnesses, tally.master, term->voter, now_us)) {
-		confirm(node, &tally);
+		confirm(node, &tally, now_us);
 	} else if (rlk_master_has_moved_on(&group->witnesses, &group->masters[term->voter],
 					   term->voter, now_us)) {
 		term->trusted_until_us = 0;
 	}
-	if (now_us < term->trusted_until_us) {
+	if (now_us <
+	    (term->deferred != NULL ? rlk_term_counts_until_us(term) : term->trusted_until_us)) {
 		resume(node, now_us);
 	} else if (!wants_master(node)) {
 		stop_waiting(node, now_us);
@@ -328,12 +359,14 @@ static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
 }
 
 /* Without a confirmed master, the node is down, and so costs the other nodes no time. */
-static void give_up(struct rlk_node *node)
+static void give_up(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_term *term = &node->term;
-	struct rlk_node_error why;
+	struct rlk_node_error why = silent;
 
-	term->group->ports->explain(term->group, term->voter, &why);
+	if (now_us >= term->trusted_until_us) {
+		term->group->ports->explain(term->group, term->voter, &why);
+	}
 	term->confirm_by_us = term->patient_until_us = 0;
 	term->unconfirmed = true;
 	disconnect(node);
@@ -367,8 +400,10 @@ static void postpone_deadlines(struct rlk_group *group, uint64_t by_us, uint64_t
 static uint64_t end_waits(struct rlk_group *group, const struct census *census, uint64_t now_us)
 {
 	bool is_hopeless =
-		census->busy == 0 && census->answering < rlk_witnesses_needed(&group->witnesses);
-	uint64_t at_us = census->busy > 0 ? now_us + HURRY_US : RLK_NEVER;
+		census->busy == 0 && (group->witnesses.disputed ||
+				      census->answering < rlk_witnesses_needed(&group->witnesses));
+	uint64_t soon_us = earlier(HURRY_US, rlk_us(group->cluster->config.connect_timeout_ms) / 4);
+	uint64_t at_us = census->busy > 0 ? now_us + soon_us : RLK_NEVER;
 	unsigned i;
 
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
@@ -377,8 +412,9 @@ static uint64_t end_waits(struct rlk_group *group, const struct census *census, 
 		if (node == NULL || node->term.confirm_by_us == 0) {
 			continue;
 		}
-		if (is_hopeless || now_us >= node->term.confirm_by_us) {
-			give_up(node);
+		if ((is_hopeless && now_us >= node->term.trusted_until_us) ||
+		    now_us >= node->term.confirm_by_us) {
+			give_up(node, now_us);
 		} else {
 			at_us = earlier(at_us, node->term.confirm_by_us);
 		}
@@ -395,6 +431,12 @@ static void ask_witnesses(struct rlk_group *group, uint64_t now_us)
 	}
 	for (i = 0; i < group->witnesses.count; i++) {
 		tend(group, group->witnesses.at[i], now_us);
+	}
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		if (group->voters[i] != NULL &&
+		    group->voters[i]->term.check_us < group->polled_us) {
+			rlk_term_check(group->voters[i], now_us);
+		}
 	}
 }
 
@@ -414,6 +456,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	if (rlk_until(now_us, timer->at_us) > BLOCKED_US) {
 		postpone_deadlines(group, now_us - timer->at_us, now_us);
 	}
+	rlk_strangers_review(&group->witnesses, now_us);
 	while ((unneeded = rlk_witnesses_review(&group->witnesses, now_us)) != NULL) {
 		drop(group, unneeded);
 	}
@@ -426,6 +469,7 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	ask_witnesses(group, now_us);
 	census = take_census(group);
 	warn_of_missing(group, &census);
+	warn_of_url(group);
 	at_us = end_waits(group, &census, now_us);
 	if (!timer->armed) { /* Else something has woken it again. */
 		rlk_timer_set(&group->cluster->timers, timer,
@@ -456,7 +500,7 @@ bool rlk_group_list(struct rlk_group *group, const struct rlk_address *addresses
 	}
 	/* A Sentinel that has just started knows no others, and must not be a majority. */
 	all->fewest = group->name == 0 ? 1 : count > SENTINELS_MIN ? count : SENTINELS_MIN;
-	all->total = all->total > all->fewest ? all->total : all->fewest;
+	all->total = all->reported = all->reported > all->fewest ? all->reported : all->fewest;
 	return true;
 }
 

@@ -25,6 +25,8 @@ struct rlk_group_ports {
 	void (*explain)(const struct rlk_group *group, unsigned voter, struct rlk_node_error *why);
 	/* @missing witnesses appear to be gone for good. */
 	void (*warn)(const struct rlk_group *group, unsigned missing);
+	/* The URL leads to @stranger or, if that is NULL, lists too few of the Sentinels. */
+	void (*warn_of_url)(const struct rlk_group *group, const struct rlk_witness *stranger);
 };
 
 struct rlk_group {

@@ -62,12 +62,19 @@ void rlk_overlap_forget(const struct rlk_node *node)
 	}
 }
 
+/* Until a new client has chosen its group, it does not know who the strangers are. */
+static bool is_own(const struct rlk_witnesses *all, const struct rlk_witness *witness)
+{
+	return !witness->stranger && (all->settled || (!all->disputed && witness->answer != 0));
+}
+
 static bool has_answered(const struct rlk_group *group, const char *id)
 {
 	unsigned i;
 
 	for (i = 0; i < group->witnesses.count && id[0] != '\0'; i++) {
-		if (strcmp(group->witnesses.at[i]->said.id, id) == 0) {
+		if (strcmp(group->witnesses.at[i]->said.id, id) == 0 &&
+		    is_own(&group->witnesses, group->witnesses.at[i])) {
 			return true;
 		}
 	}
@@ -83,6 +90,9 @@ static bool shares_a_witness(const struct rlk_group *group, const struct rlk_nod
 	for (i = 0; i < group->witnesses.count; i++) {
 		const struct rlk_member *member = &group->witnesses.at[i]->member;
 
+		if (!is_own(&group->witnesses, group->witnesses.at[i])) {
+			continue;
+		}
 		if (other != NULL ? other->name == group->name && has_answered(other, member->id)
 				  : node->overlap.address ==
 					    digest(member->address.host, member->address.port)) {

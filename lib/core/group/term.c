@@ -3,7 +3,10 @@
  * Trust lapses on a healthy group too, in a client that was idle or whose loop was blocked. A
  * request is then sent as usual, the witnesses are asked at the same time, and the answer is
  * *deferred* until they have confirmed the master. That is as safe as an answer that the network
- * has delayed for so long. If they do not confirm it, group.c drops the connection. */
+ * has delayed for so long. If they do not confirm it, group.c drops the connection.
+ *
+ * The master must also vouch for itself in the same way. It can be made a replica and a master
+ * again without the witnesses' knowledge, and keep its connections but not its locks. */
 #include "term.h"
 
 #include <string.h>
@@ -25,7 +28,7 @@ void rlk_term_use(struct rlk_node *node, uint64_t now_us)
 	struct rlk_group *group = node->term.group;
 
 	if (now_us >= group->idle_from_us ||
-	    (now_us >= node->term.trusted_until_us && node->term.confirm_by_us == 0)) {
+	    (now_us >= rlk_term_counts_until_us(&node->term) && node->term.confirm_by_us == 0)) {
 		rlk_term_wake(group);
 	}
 	group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
@@ -40,6 +43,29 @@ void rlk_term_await(struct rlk_node *node, uint64_t now_us)
 			rlk_later(now_us, rlk_us(node->cluster->config.connect_timeout_ms));
 		term->patient_until_us = RLK_NEVER;
 	}
+}
+
+void rlk_term_check(struct rlk_node *node, uint64_t now_us)
+{
+	struct rlk_term *term = &node->term;
+
+	if (node->state == RLK_UP && !term->checking && term->checked_until_us != RLK_NEVER) {
+		term->checking = true;
+		term->check_us = now_us;
+		node->cluster->ports->recheck(node->cluster->world, node->index);
+	}
+}
+
+void rlk_term_checked(struct rlk_node *node, bool is_unchanged)
+{
+	struct rlk_term *term = &node->term;
+	uint64_t until_us =
+		rlk_valid_until_us(term->check_us, RLK_TRUST_MS, node->cluster->config.drift_ppm);
+
+	term->checking = false;
+	term->outdated |= !is_unchanged;
+	term->checked_until_us = term->outdated ? 0 : until_us;
+	rlk_term_wake(term->group);
 }
 
 static void defer(struct rlk_node *node, struct rlk_request *request,
@@ -80,7 +106,7 @@ static const struct rlk_answer *screen_stand_in(const struct rlk_node *voter,
 		.text_len = sizeof text - 1,
 	};
 
-	return came_us < voter->term.trusted_until_us ? answer : &unconfirmed;
+	return came_us < rlk_term_counts_until_us(&voter->term) ? answer : &unconfirmed;
 }
 
 const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_request *request,
@@ -96,7 +122,8 @@ const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_reque
 		rlk_term_wake(term->group);
 	}
 	/* The time of the answer counts, because a command may run long after it was sent. */
-	if (came_us < term->trusted_until_us && term->deferred == NULL && !term->overflowed) {
+	if (came_us < rlk_term_counts_until_us(term) && term->deferred == NULL &&
+	    !term->overflowed) {
 		return answer;
 	}
 	defer(node, request, answer);
@@ -114,7 +141,8 @@ void rlk_term_lost(struct rlk_node *node)
 		term->deferred = copy->next;
 		node->cluster->ports->free(node->cluster->world, copy);
 	}
-	term->seeking = term->overflowed = false;
+	term->seeking = term->overflowed = term->checking = term->outdated = false;
+	term->process = term->checked_until_us = 0;
 }
 
 void rlk_term_stop(struct rlk_node *node)

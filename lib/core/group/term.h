@@ -19,6 +19,17 @@ struct rlk_deferred {
 	char text[];
 };
 
+/* What a client knows of a voter's masters so far: see succession.c. */
+struct rlk_succession {
+	/* The ends of the last confirmations of the master, and of the one before it or 0. */
+	uint64_t confirmed_until_us, former_until_us;
+	/* The term that the last login found. */
+	uint64_t process, born_us, since_us;
+	bool admitted;
+	uint64_t unbroken_until_us; /* It continues into an epoch that is confirmed before this. */
+	bool continues;		    /* It has, and no login has recorded that yet. */
+};
+
 /* For a single server, group is NULL. */
 struct rlk_term {
 	struct rlk_group *group;
@@ -26,13 +37,26 @@ struct rlk_term {
 	bool seeking;		   /* The node connects as soon as a master is confirmed. */
 	bool unconfirmed;	   /* The last wait for a confirmation has failed. */
 	bool overflowed;	   /* There was no memory to defer an answer. */
+	bool checking;		   /* The master was asked whether it is as the login found it... */
+	bool outdated;		   /* ...and it is not. */
+	uint64_t check_us;	   /* When it was last asked, or the connection was begun. */
+	uint64_t checked_until_us; /* Answers that are read later need another check. */
+	uint64_t process;	   /* The digest of the run_id on this connection, or 0. */
 	uint64_t trusted_until_us; /* Answers that are read later need another confirmation. */
 	uint64_t alone_from_us;	   /* Until then, other clients may trust a former master. */
 	uint64_t fence_floor;	   /* No former master has granted a greater fencing token. */
 	uint64_t confirm_by_us;	   /* The end of the wait for a confirmation, or 0. */
 	uint64_t patient_until_us; /* Because of such a wait, no request times out before this. */
 	struct rlk_deferred *deferred, *last_deferred;
+	struct rlk_succession succession;
 };
+
+/* The master's answers count if they are read before this. */
+static inline uint64_t rlk_term_counts_until_us(const struct rlk_term *term)
+{
+	return term->trusted_until_us < term->checked_until_us ? term->trusted_until_us
+							       : term->checked_until_us;
+}
 
 /* Has the group look at its witnesses and voters in the next turn of the loop. */
 void rlk_term_wake(struct rlk_group *group);
@@ -40,6 +64,10 @@ void rlk_term_wake(struct rlk_group *group);
 void rlk_term_use(struct rlk_node *node, uint64_t now_us);
 /* Begins the wait for a confirmation, unless it has begun. */
 void rlk_term_await(struct rlk_node *node, uint64_t now_us);
+/* Asks the master whether it has been a replica, or has another term, since the login. */
+void rlk_term_check(struct rlk_node *node, uint64_t now_us);
+/* Its answer, from the driver. */
+void rlk_term_checked(struct rlk_node *node, bool is_unchanged);
 /* A node that needs trust has answered. Returns the answer to act on, or NULL if it is deferred. */
 const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_request *request,
 					 const struct rlk_answer *answer, uint64_t came_us);

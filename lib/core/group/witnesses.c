@@ -2,7 +2,7 @@
  *
  * The witnesses are the Sentinels, or all servers of a Cluster. The URL lists some, and each answer
  * names the others. A master is *confirmed* when more than half of the total name it with the same
- * epoch. A witness counts once, however many addresses it has.
+ * epoch. A witness counts once, however many addresses it has, and a stranger not at all.
  *
  * Two majorities meet only if they are of the same total. So the total is the highest that any
  * witness has reported, and silence never lowers it: the silent witnesses may be the majority, on
@@ -21,11 +21,19 @@ bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b)
 	return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b)
+bool rlk_server_same(const struct rlk_master *a, const struct rlk_master *b)
 {
-	return a->epoch == b->epoch && strcmp(a->server.id, b->server.id) == 0 &&
+	if (a->process != 0 && b->process != 0) {
+		return a->process == b->process;
+	}
+	return strcmp(a->server.id, b->server.id) == 0 &&
 	       (a->server.id[0] != '\0' ||
 		rlk_address_same(&a->server.address, &b->server.address));
+}
+
+bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b)
+{
+	return a->epoch == b->epoch && rlk_server_same(a, b);
 }
 
 static unsigned larger(unsigned a, unsigned b)
@@ -168,19 +176,40 @@ bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
 	/* The answer was true at some time after the question, however late it is read. */
 	witness->vouches_until_us =
 		rlk_valid_until_us(witness->asked_us, RLK_TRUST_MS, all->cluster->config.drift_ppm);
-	all->total = larger(all->total, said->total);
-	for (i = 0; i < count && said->total <= RLK_GROUP_MAX; i++) {
-		note_named(all, &others[i]);
+	witness->roster.master = said->masters[0];
+	witness->roster.count = 0;
+	rlk_roster_add(&witness->roster, rlk_id_digest(said->id, strlen(said->id)));
+	for (i = 0; i < count; i++) {
+		rlk_roster_add(&witness->roster, rlk_id_digest(others[i].id, strlen(others[i].id)));
 	}
 	return true;
 }
 
+void rlk_witnesses_adopt(struct rlk_witnesses *all, const struct rlk_member *others, unsigned count)
+{
+	unsigned i;
+
+	for (i = 0; i < count; i++) {
+		note_named(all, &others[i]);
+	}
+}
+
 /* ---- Counting -------------------------------------------------------------------------------- */
+
+static bool is_current(const struct rlk_witness *witness, uint64_t now_us)
+{
+	return now_us < witness->vouches_until_us && !witness->stranger;
+}
 
 static bool vouches(const struct rlk_witness *witness, unsigned voter, uint64_t now_us)
 {
-	return now_us < witness->vouches_until_us &&
-	       witness->said.masters[voter].server.address.port != 0;
+	return is_current(witness, now_us) && witness->said.masters[voter].server.address.port != 0;
+}
+
+/* A Sentinel vouches for the process that it watches, or for any while it does not know that. */
+static bool supports(const struct rlk_master *named, const struct rlk_master *master)
+{
+	return rlk_master_same(named, master) && (named->process == 0 || master->process != 0);
 }
 
 static struct rlk_tally count_for(const struct rlk_witnesses *all, const struct rlk_master *master,
@@ -188,28 +217,24 @@ static struct rlk_tally count_for(const struct rlk_witnesses *all, const struct 
 {
 	uint64_t until_us[RLK_WITNESSES_MAX], newest = 0;
 	struct rlk_tally tally = {.master = master};
-	unsigned i, needed, vouching = 0;
+	unsigned i, needed = rlk_witnesses_needed(all);
 
 	for (i = 0; i < all->count; i++) {
 		const struct rlk_witness *witness = all->at[i];
+		const struct rlk_master *named = &witness->said.masters[voter];
 
-		if (!vouches(witness, voter, now_us)) {
-			continue;
-		}
-		vouching++;
-		if (!rlk_master_same(&witness->said.masters[voter], master)) {
+		if (!vouches(witness, voter, now_us) || !supports(named, master)) {
 			continue;
 		}
 		until_us[tally.agree++] = witness->vouches_until_us;
 		/* The other servers of a Cluster know a master's address better than it does. */
-		if (witness->answer > newest && strcmp(witness->said.id, master->server.id) != 0) {
+		if (witness->answer > newest && master->server.id[0] != '\0' &&
+		    strcmp(witness->said.id, master->server.id) != 0) {
 			newest = witness->answer;
-			tally.master = &witness->said.masters[voter];
+			tally.master = named;
 		}
 	}
-	/* Witnesses that do not know each other yet can be more than any of them reports. */
-	needed = larger(rlk_witnesses_needed(all), rlk_quorum(vouching));
-	if (tally.agree >= needed && all->total <= RLK_GROUP_MAX) {
+	if (tally.agree >= needed && all->total <= RLK_GROUP_MAX && !all->disputed) {
 		tally.trusted_until_us = rlk_kth(until_us, tally.agree, tally.agree - needed + 1);
 	}
 	return tally;
@@ -225,7 +250,7 @@ struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned v
 		const struct rlk_master *master = &all->at[i]->said.masters[voter];
 
 		if (vouches(all->at[i], voter, now_us) &&
-		    (best.master == NULL || !rlk_master_same(best.master, master))) {
+		    (best.master == NULL || !supports(master, best.master))) {
 			tally = count_for(all, master, voter, now_us);
 			best = tally.agree > best.agree ? tally : best;
 		}
@@ -265,7 +290,7 @@ static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witnes
 		return false;
 	}
 	for (i = 0; i < all->count; i++) {
-		if (all->at[i] != witness && now_us < all->at[i]->vouches_until_us) {
+		if (all->at[i] != witness && is_current(all->at[i], now_us)) {
 			if (all->at[i]->answer <= witness->named) {
 				return false;
 			}
@@ -275,26 +300,46 @@ static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witnes
 	return has_others;
 }
 
-struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now_us)
+static struct rlk_witness *remove_disowned(struct rlk_witnesses *all, uint64_t now_us)
 {
 	unsigned i, total = all->fewest, agree = rlk_witnesses_tally(all, 0, now_us).agree;
 	bool disowned[RLK_WITNESSES_MAX] = {false};
 	struct rlk_witness *unneeded = NULL;
 
 	for (i = 0; i < all->count; i++) {
+		unsigned reported = all->at[i]->stranger ? 0 : all->at[i]->said.total;
+
+		all->reported = larger(all->reported, reported);
 		disowned[i] = is_disowned(all, all->at[i], now_us);
-		total = disowned[i] ? total : larger(total, all->at[i]->said.total);
+		total = disowned[i] ? total : larger(total, reported);
 	}
 	/* It takes a majority of the old group, or the whole of the new one. */
-	if (agree < rlk_witnesses_needed(all) && agree < total) {
+	if (agree < rlk_quorum(all->reported) && agree < total) {
 		return NULL;
 	}
-	all->total = total;
+	all->reported = total;
 	for (i = 0; i < all->count; i++) {
 		if (disowned[i]) {
 			forget_answer(all->at[i]);
 			unneeded = all->at[i]->listed ? unneeded : all->at[i];
 		}
+		/* A stranger that has gone silent no longer disputes the URL. */
+		if (disowned[i] && all->at[i]->stranger && all->settled) {
+			all->at[i]->roster.count = 0;
+		}
 	}
+	return unneeded;
+}
+
+struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now_us)
+{
+	struct rlk_witness *unneeded = remove_disowned(all, now_us);
+	unsigned i, vouching = 0;
+
+	/* Witnesses that do not know each other yet can be more than any of them reports. */
+	for (i = 0; i < all->count; i++) {
+		vouching += is_current(all->at[i], now_us) && rlk_witness_has_group(all->at[i]);
+	}
+	all->total = larger(all->reported, vouching);
 	return unneeded;
 }

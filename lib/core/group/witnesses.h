@@ -47,6 +47,13 @@ struct rlk_testimony {
 	struct rlk_master masters[RLK_VOTERS_MAX];
 };
 
+/* What identifies a group: some of its witnesses, and the master of its first voter. */
+struct rlk_roster {
+	struct rlk_master master;
+	unsigned count;
+	uint64_t ids[RLK_GROUP_MAX]; /* Digests. */
+};
+
 struct rlk_witness {
 	/* A listed witness has the ID of its last answer. Any other has the ID that was announced
 	 * with its address, and must answer with it. */
@@ -63,16 +70,24 @@ struct rlk_witness {
 	uint64_t vouches_until_us;   /* That answer counts until then. */
 	/* The numbers of that answer, and of the last answer in which another witness named it. */
 	uint64_t answer, named;
+	struct rlk_roster roster; /* In the last answer at this address. Its own ID is the first. */
 };
 
 struct rlk_witnesses {
 	struct rlk_cluster *cluster;
-	size_t size;	  /* Of one entry, which the driver extends. */
-	unsigned fewest;  /* The total is never below this. */
-	unsigned total;	  /* The number of which a master needs a majority. */
-	uint64_t answers; /* The number of answers so far. */
+	size_t size;	   /* Of one entry, which the driver extends. */
+	unsigned fewest;   /* The total is never below this. */
+	unsigned reported; /* The highest total that still stands. */
+	unsigned total;	   /* The number of which a master needs a majority. */
+	uint64_t answers;  /* The number of answers so far. */
 	unsigned count;
 	struct rlk_witness *at[RLK_WITNESSES_MAX];
+
+	/* strangers.c */
+	struct rlk_roster own; /* The client's group. */
+	bool settled;	       /* That group has confirmed a master. */
+	bool disputed;	       /* The URL may stand for another group, so no master is confirmed. */
+	uint64_t changed_us;   /* When the client came from another group, or 0. */
 };
 
 /* The master that most witnesses currently name. */
@@ -89,7 +104,16 @@ static inline uint64_t rlk_id_digest(const char *id, size_t len)
 }
 
 bool rlk_address_same(const struct rlk_address *a, const struct rlk_address *b);
+/* Is it the same server, whatever the epochs? */
+bool rlk_server_same(const struct rlk_master *a, const struct rlk_master *b);
 bool rlk_master_same(const struct rlk_master *a, const struct rlk_master *b);
+
+static inline void rlk_roster_add(struct rlk_roster *roster, uint64_t id)
+{
+	if (roster->count < RLK_GROUP_MAX) {
+		roster->ids[roster->count++] = id;
+	}
+}
 
 static inline unsigned rlk_witnesses_needed(const struct rlk_witnesses *all)
 {
@@ -104,17 +128,26 @@ bool rlk_witnesses_list(struct rlk_witnesses *all, const struct rlk_address *add
 bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
 			const struct rlk_testimony *said, const struct rlk_member *others,
 			unsigned count);
+/* That answer was of the client's group: its @count @others are to be asked too. */
+void rlk_witnesses_adopt(struct rlk_witnesses *all, const struct rlk_member *others,
+			 unsigned count);
 struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned voter,
 				     uint64_t now_us);
 /* Does @master itself report a later epoch for this voter? Only a Cluster's master is a witness. */
 bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_master *master,
 			     unsigned voter, uint64_t now_us);
-/* Lowers the total if an administrator has removed witnesses, and forgets what those have said.
+/* Updates the total, and forgets the answers of witnesses that an administrator has removed.
  * Returns an entry that is no longer needed, for rlk_witnesses_remove(), or NULL. */
 struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now_us);
 void rlk_witnesses_remove(struct rlk_witnesses *all, struct rlk_witness *witness);
 /* Is this a second address of a witness that answers elsewhere? Then it need not be asked. */
 bool rlk_witness_is_alias(const struct rlk_witnesses *all, const struct rlk_witness *witness);
+
+/* Has it answered, and not as a spare server, which knows neither a master nor other servers? */
+static inline bool rlk_witness_has_group(const struct rlk_witness *witness)
+{
+	return witness->roster.count > (witness->roster.master.server.address.port != 0 ? 0U : 1U);
+}
 
 /* Has it answered the last question that is over? */
 static inline bool rlk_witness_answers(const struct rlk_witness *witness)

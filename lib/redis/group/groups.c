@@ -7,14 +7,16 @@
 #include "../../text/digest.h"
 #include "../link.h"
 #include "group_errors.h"
+#include "group_warnings.h"
 
 static const struct rlk_group_ports ports = {
 	.witness_size = sizeof(struct rlk_witness_link),
 	.ask = rlk_witness_ask,
 	.hang_up = rlk_witness_hang_up,
 	.forget = rlk_witness_forget,
-	.explain = rlk_group_explain,
+	.explain = rlk_group_explain_stranger,
 	.warn = rlk_group_warn,
+	.warn_of_url = rlk_group_warn_of_url,
 };
 
 static struct rlk_group_link *find(const struct rlk_links *all, const struct rlk_url *url)

@@ -2,59 +2,52 @@
 --
 -- The caller has such a majority, and has just run enrol.lua or admit.lua. The key holds
 -- "<run_id>:<born>:<epoch> <since> <admitted>". A new term begins whenever the first word differs,
--- so a copy that a replica has received from its former master means nothing.
---
--- There is one exception: a Cluster raises a master's epoch when any slot arrives, and an unrelated
--- one must not stop locks. However, it may be this slot that returns, with its old term and without
--- some locks. Values travel with a slot, so only an encoding can tell: SETRANGE leaves the digit in
--- term:here "raw", whereas a server that imports the key stores it as "int".
+-- so a copy that a replica has received from its former master means nothing. The exceptions are
+-- in arguments 5 to 8, which lib/core/group/succession.c explains.
 --
 -- KEYS     1 term: the incarnation key, followed by ':term'
 -- ARGV     1 run_id, 2 born in us, 3 the epoch that the majority has named
---          4 in a Cluster, the node ID that it has named; otherwise ''
---          5 '1' if this login has admitted the server; otherwise '0'
+--          4 '1' if this login has admitted the server; otherwise '0'
+--          5 a time in us: the login is stale if a later epoch has begun a term since then
+--          6 a time in us: a term that began earlier is over
+--          7, 8 since and admitted of a term that continues into this epoch; otherwise '0', '0'
 -- Returns  {since in us, the server's time in us, admitted}
---          the error CHANGED if this is not that master
+--          the error CHANGED if the login is stale
 
 --#include parts/now_us.lua
 local shown = string.format('%.0f', now)
 
-local function is_this_server(id, epoch)
-  local nodes = redis.call('CLUSTER', 'NODES')
-  local own_id, own_epoch =
-    string.match('\n' .. nodes, '\n(%S+) %S+ myself,master%S* %S+ %S+ %S+ (%d+)')
-  return own_id == id and own_epoch == epoch
+local text, old = redis.call('GET', KEYS[1]) or '', {}
+old.run_id, old.born, old.epoch, old.since, old.admitted =
+  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')
+
+-- A time in the future was written while the clock was ahead, and counts as now.
+local is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now
+
+local function is_stale()
+  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])
+    and tonumber(old.since) >= tonumber(ARGV[5])
 end
 
-local in_cluster, marker = ARGV[4] ~= '', KEYS[1] .. ':here'
-
--- Without the permissions for the marker, every epoch begins a term.
-local function slot_has_stayed()
-  return in_cluster and redis.pcall('OBJECT', 'ENCODING', marker) == 'raw'
-end
-
--- Returns since and admitted, given the stored value.
-local function judge(text, epoch, admits)
-  local run_id, born, was_epoch, since, admitted =
-    string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')
-  if not since then return shown, admits end
+-- Returns since and admitted.
+local function judge(admits)
+  if not old.since then return shown, admits end
   -- After a failover or a restart, the group is not new, whatever the administrator believes.
-  if run_id ~= ARGV[1] or (was_epoch ~= epoch and not slot_has_stayed()) then return shown, '0' end
-  -- A time in the future was written while the clock was ahead, and counts as now.
-  if born ~= ARGV[2] or tonumber(since) > now then return shown, admits end
-  return since, admits == '1' and admits or admitted
+  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then
+    return shown, '0'
+  end
+  if not is_of_this_data then return shown, admits end
+  return old.since, admits == '1' and admits or old.admitted
 end
 
-local epoch = ARGV[3]
-if in_cluster and not is_this_server(ARGV[4], epoch) then
-  return redis.error_reply('CHANGED the Cluster does not agree on this master yet')
+if is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end
+
+local since, admitted = judge(ARGV[4])
+-- A client that could not know this may have come first, and have begun another term.
+if is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then
+  since, admitted = ARGV[7], ARGV[8]
 end
 
-local old = redis.call('GET', KEYS[1]) or ''
-local since, admitted = judge(old, epoch, ARGV[5])
-local text = ARGV[1] .. ':' .. ARGV[2] .. ':' .. epoch .. ' ' .. since .. ' ' .. admitted
-if text ~= old then
-  redis.call('SET', KEYS[1], text)
-  if in_cluster then redis.pcall('SETRANGE', marker, 0, '1') end
-end
+local new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted
+if new ~= text then redis.call('SET', KEYS[1], new) end
 return {since, shown, admitted}
