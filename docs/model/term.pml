@@ -26,7 +26,15 @@
  *   PROMOTED     the term begins at the failover, not at the first confirmed login
  *   ANY_LEASE    every valid lease is carried over
  *   FORGET       a witness goes back to the first epoch
- *   CLUSTER      a term has no epoch; a login fails unless the server is in the confirmed one
+ *   CLUSTER      a login fails unless the server is in the confirmed epoch. The first master may get
+ *                epoch 2 without a failover, or get its slot back with its term and without the key,
+ *                but not while it may be trusted from before. A client that still trusts it in epoch 0
+ *                when it confirms epoch 2 continues its term.
+ *   LATE=n       ... also n ticks after that trust has ended
+ *   MARKER       ... instead, any client does if the keys have stayed on the server
+ *   HASTY        the first master may return at any time
+ *   INTACT       its slot never returns without the key
+ *   FREE         fails if a term can continue, and grant a lease in epoch 2
  *   DEMOTED      a server was a replica before it is promoted, which ends its term
  *   CONNECTED    a server keeps its connections when it is promoted
  *   KEPT         fails if a lease can be carried over to a new master during its guard
@@ -48,6 +56,9 @@
 #endif
 #ifndef FAST
 #define FAST 0
+#endif
+#ifndef LATE
+#define LATE 0
 #endif
 #define NO_TERM 255
 #define LESS(x) if :: x > 0 -> x-- :: else fi
@@ -82,11 +93,19 @@
 #define OUTLASTS(c) (valid[c] + TTL > guard[c])
 #endif
 #ifdef CLUSTER
-#define TERM(c) 0
 #define MAY_LOG_IN(c) (confirmed[c] + 2 > epoch)
 #else
-#define TERM(c) confirmed[c]
 #define MAY_LOG_IN(c) true
+#endif
+#if defined(CLUSTER) && !defined(HASTY)
+#define MAY_FAIL_OVER (epoch < FAILOVERS && (epoch == 0 || deposed == TRUST))
+#else
+#define MAY_FAIL_OVER (epoch < FAILOVERS)
+#endif
+#ifdef MARKER
+#define CONTINUES(c) (confirmed[c] == 2 && term[0] == 0 && !moved)
+#else
+#define CONTINUES(c) (continues[c] && !reborn)
 #endif
 #define RENEWS(c) (rounds[c] == 2)
 #define WANTS(c) (rounds[c] == 0 && guard[c] == 0 || c == 0 && rounds[c] == 1 && valid[c] > 0)
@@ -99,6 +118,9 @@ byte confirmed[2], trust[2], guard[2], valid[2];        /* Clients. */
 byte first[2], said[2], vouches[2];     /* The witness that has answered first, and for how long. */
 byte phase[2], rounds[2], left[2];      /* left: the validity that the open round would give. */
 bit up[2];
+/* In a Cluster: for how long a majority has known epoch 1, and what has happened to server 0. */
+byte deposed, unbroken[2];
+bit skipped, moved, reborn, continues[2];
 hidden byte i;
 
 inline end_round(c) { phase[c] = IDLE; left[c] = 0 }
@@ -113,6 +135,10 @@ inline end_connections(s) {
 
 inline confirm(c) {
 	printf("client %d confirms epoch %d\n", c, said[c]);
+#ifdef CLUSTER
+	continues[c] = said[c] == 2 && (continues[c] || unbroken[c] > 0);
+	unbroken[c] = (said[c] == 0 && up[c] -> vouches[c] + LATE : 0);
+#endif
 	if :: confirmed[c] != said[c] -> disconnect(c) :: else fi;
 	confirmed[c] = said[c];
 	trust[c] = vouches[c];
@@ -122,7 +148,9 @@ inline confirm(c) {
 /* What lib/redis/lua/term.lua does. */
 inline log_in(c) {
 	if
-	:: term[MASTER(c)] != TERM(c) -> term[MASTER(c)] = TERM(c); wait[MASTER(c)] = GUARD
+	:: CONTINUES(c) -> term[0] = 2; wait[0] = 0
+	:: !CONTINUES(c) && term[MASTER(c)] != confirmed[c] ->
+		term[MASTER(c)] = confirmed[c]; wait[MASTER(c)] = GUARD
 	:: else
 	fi;
 	up[c] = 1; guard[c] = wait[MASTER(c)];
@@ -144,6 +172,9 @@ inline win(c) {
 #ifdef KEPT
 	assert(guard[c] == 0);
 #endif
+#ifdef FREE
+	assert(RENEWS(c) || !CONTINUES(c));
+#endif
 #ifdef PROGRESS
 	assert(RENEWS(c) || confirmed[c] == 0);
 #endif
@@ -159,6 +190,9 @@ inline fail_over(copied) {
 	end_connections(epoch % 2);
 #endif
 	term[epoch % 2] = NO_TERM; wait[epoch % 2] = 0;
+#ifdef CLUSTER
+	reborn = reborn || epoch == 2;
+#endif
 #ifdef PROMOTED
 	term[epoch % 2] = epoch; wait[epoch % 2] = GUARD;
 #endif
@@ -168,6 +202,9 @@ inline fail_over(copied) {
 inline crash(s) {
 	crashes++; owner[s] = 0; life[s] = 0; term[s] = NO_TERM; wait[s] = 0;
 	end_connections(s);
+#ifdef CLUSTER
+	reborn = reborn || s == 0;
+#endif
 	printf("server %d restarts\n", s)
 }
 
@@ -180,11 +217,14 @@ inline tick_servers() {
 }
 
 inline tick_clients() {
+#if defined(CLUSTER) && !defined(HASTY)
+	if :: epoch == 1 && view[1] > 0 && deposed < TRUST -> deposed++ :: else fi;
+#endif
 	for (i : 0 .. 1) {
 #ifndef FOREVER
 		LESS(trust[i]);
 #endif
-		LESS(guard[i]); LESS(valid[i]); LESS(left[i]);
+		LESS(guard[i]); LESS(valid[i]); LESS(left[i]); LESS(unbroken[i]);
 #ifndef ANSWERED
 		LESS(vouches[i]);
 #endif
@@ -216,15 +256,22 @@ proctype World() {
 end:	do
 	:: d_step { MATTERS -> tick_servers(); tick_clients(); i = 0 }
 	:: d_step { MATTERS && gained < FAST -> gained++; tick_servers() }
-	:: d_step { MATTERS && epoch < FAILOVERS -> fail_over(0) }
-	:: d_step { MATTERS && epoch < FAILOVERS -> fail_over(1) }
+	:: d_step { MATTERS && MAY_FAIL_OVER -> fail_over(0) }
+	:: d_step { MATTERS && MAY_FAIL_OVER -> fail_over(1) }
+#ifdef CLUSTER
+	:: d_step { MATTERS && epoch == 0 -> epoch = 2; skipped = 1; printf("another slot arrives\n") }
+#if !defined(INTACT) && !defined(DEMOTED)
+	:: d_step { MATTERS && epoch == 1 && MAY_FAIL_OVER -> epoch++; moved = 1;
+		owner[0] = 0; life[0] = 0; printf("the slot returns without the key\n") }
+#endif
+#endif
 #ifndef DEMOTED
-	:: d_step { MATTERS && epoch == 1 && FAILOVERS > 1 -> epoch++;
+	:: d_step { MATTERS && epoch == 1 && MAY_FAIL_OVER -> epoch++;
 		printf("server 0 is the master again, and has never been a replica\n") }
 #endif
-	:: d_step { MATTERS && view[0] < epoch -> view[0]++ }
-	:: d_step { MATTERS && view[1] < epoch && view[0] > 0 -> view[1]++ }
-	:: d_step { MATTERS && view[2] < epoch && view[1] > 0 -> view[2]++ }
+	:: d_step { MATTERS && view[0] < epoch -> view[0] = view[0] + 1 + skipped }
+	:: d_step { MATTERS && view[1] < epoch && view[0] > 0 -> view[1] = view[1] + 1 + skipped }
+	:: d_step { MATTERS && view[2] < epoch && view[1] > 0 -> view[2] = view[2] + 1 + skipped }
 #ifdef FORGET
 	:: d_step { MATTERS && view[0] > 0 -> view[0] = 0; printf("witness 0 forgets\n") }
 #endif
@@ -237,6 +284,9 @@ init {
 	atomic {
 		term[1] = NO_TERM;
 		up[0] = 1; up[1] = 1; trust[0] = TRUSTED; trust[1] = TRUSTED;
+#ifdef CLUSTER
+		unbroken[0] = TRUSTED + LATE; unbroken[1] = TRUSTED + LATE;
+#endif
 		run Client(0); run Client(1); run World()
 	}
 }

@@ -13,7 +13,7 @@ static bool is_at_rest(const struct sim_group *group)
 		const struct sim_witness *witness = &group->witnesses[i];
 
 		for (unsigned slot = 0; slot < group->slots && !witness->is_retired; slot++) {
-			rests &= witness->up &&
+			rests &= witness->up && witness->knows[i == 0] &&
 				 witness->views[slot].epoch == group->views[slot].epoch;
 		}
 	}
@@ -43,18 +43,33 @@ static void change_witnesses(struct sim_group *group, struct sim_dice *dice)
 	group->news_us = sim->now_us;
 }
 
-/* It is assumed that some address in the URL still leads to the group. */
+static void on_hello(void *data)
+{
+	struct sim_group *group = data;
+
+	group->witnesses[0].knows[1] = group->witnesses[0].knows[2] = true;
+}
+
+/* SENTINEL RESET. Among three Sentinels, that is safe at any time. */
+static void reset_sentinel(struct sim_group *group, struct sim_dice *dice)
+{
+	sim_note("group %u: witness 0 knows no others", group->index);
+	group->witnesses[0].knows[1] = group->witnesses[0].knows[2] = false;
+	sim_at(sim->now_us + dice_between(dice, 0, TRUST_US), on_hello, group);
+}
+
+/* witness.c has the assumptions about strangers. */
 static void reuse_address(struct sim_dice *dice)
 {
 	struct sim_url *url = &sim->urls[dice_between(dice, 0, sim->url_count - 1)];
 
 	if (url->strangers.count > 0) {
 		url->strangers.count = 0;
-	} else if (url->machines[url->count - 1] != 0 || !sim_assumes(SIM_STABLE_ADDRESSES)) {
+	} else if (url->machines[url->count - 1] != 0 || url->count == 1) {
 		url->strangers.count = PICK(dice, 3, 5, 9);
-		url->strangers.tie = dice_chance(dice, 50)	       ? SIM_NO_TIE
-				     : url->group->kind == SIM_CLUSTER ? SIM_SAME_ID
-								       : SIM_KNOWS_BOTH;
+		url->strangers.tie = dice_chance(dice, 50) || url->count == 1 ? SIM_NO_TIE
+				     : url->group->kind == SIM_CLUSTER	      ? SIM_SAME_ID
+									      : SIM_KNOWS_BOTH;
 	}
 	sim_note("the URL leads to %u strangers, with tie %d", url->strangers.count,
 		 (int)url->strangers.tie);
@@ -115,7 +130,9 @@ bool chaos_operate(struct sim_group *group, struct sim_dice *dice)
 		reuse_address(dice);
 	} else if (roll < 27) {
 		sim_group_rebuild(group);
-	} else if (roll >= 85 && may_swap) {
+	} else if (roll >= 94 && group->machines == 3 && group->witnesses[0].knows[1]) {
+		reset_sentinel(group, dice);
+	} else if (roll >= 82 && may_swap) {
 		swap_and_undo(group, dice);
 	} else if (!is_at_rest(group) || !sim_group_server(group, 0, host)->up) {
 		return false;

@@ -12,6 +12,7 @@
 #define SIM_GROUPS_MAX 2
 #define SIM_URLS_MAX 2
 #define SIM_HOSTS 3
+#define SIM_FOREIGN_PORT 90000 /* The first of the strangers' ports. */
 #define SIM_EPOCHS_MAX 128
 #define SIM_MACHINES_MAX (RLK_GROUP_MAX + 2)
 #define SIM_SERVERS_MAX (SIM_NODES_MAX + SIM_GROUPS_MAX * RLK_VOTERS_MAX * SIM_HOSTS)
@@ -103,6 +104,8 @@ struct sim_group_link {
 	struct sim_testimony said[SIM_MACHINES_MAX]; /* The latest that it has read. */
 	bool has_met_own;			     /* The URL's first address has answered. */
 	bool has_met_strangers;
+	bool has_left;		 /* It has given its group up, and the judge has agreed. */
+	uint64_t outnumbered_us; /* By its clock: since when they have had half of the URL, or 0. */
 	bool was_told_of_stranger, was_told_to_list_all;
 	unsigned generation; /* Of the group, at the last connection to a master. */
 	uint64_t rebuilt_us; /* When it began the first one after a rebuild, or 0. */

@@ -8,11 +8,14 @@
  *      and the first has led to a master.
  *   5. A master's answers count for at most 3 s after it became a replica, even if it is promoted.
  *   6. A login does not overwrite the term of a later epoch.
+ *   7. No trust is renewed while half of the URL's addresses lead to another group.
+ *   8. A client leaves its group only for another one, and only if no member answers.
  *
  * The other judges may read a node's trust from the core, because it is checked here. */
 #include "judge.h"
 
 #define TRUST_MS 3000
+#define SENTINELS_MIN 3
 
 /* ---- Reigns: successive epochs with the same master ------------------------------------------ */
 
@@ -71,6 +74,9 @@ static uint64_t confirmed_until_us(const struct sim_client *client,
 			total = said->total < total ? said->total : total;
 		}
 	}
+	if (link->url->group->kind == SIM_SENTINEL && total < SENTINELS_MIN) {
+		total = SENTINELS_MIN;
+	}
 	if (2 * agree <= total) {
 		return 0;
 	}
@@ -128,6 +134,10 @@ static void check_trust(const struct sim_conn *conn, const struct sim_group_link
 			    now_us < rlk_term_counts_until_us(&client->nodes[conn->node].term),
 		    "client %u trusts node %u, which has been a replica", client->index,
 		    server->index);
+	sim_fail_if(link->outnumbered_us != 0 &&
+			    believed_us > link->outnumbered_us + sim_validity_us(client, TRUST_MS),
+		    "client %u trusts node %u, although its URL leads to strangers", client->index,
+		    server->index);
 	sim_fail_if(believed_us > client->trusted_us[server->group->index][conn->epoch],
 		    "client %u trusts node %u for longer than a majority vouches for it",
 		    client->index, server->index);
@@ -146,7 +156,8 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 	if (first == NULL || second == NULL || first->url->group != second->url->group ||
 	    client->changes.begun > 0 || client->lists[0].lists.nodes[1] != 0 ||
 	    sim->places[client->route[node]].url != second->url ||
-	    client->nodes[node].state != RLK_UP || first->tried_us == 0) {
+	    client->nodes[node].state != RLK_UP || first->tried_us == 0 ||
+	    first->generation != first->url->group->generation) {
 		return;
 	}
 	for (unsigned i = 0; i < first->url->group->machines; i++) {
@@ -156,8 +167,30 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 	}
 }
 
+static void check_leaving(const struct sim_client *client, struct sim_group_link *link)
+{
+	const struct rlk_witnesses *all = &link->core.witnesses;
+	bool may_leave = link->has_met_strangers;
+
+	if (link->has_left || all->changed_us == 0) {
+		return;
+	}
+	for (unsigned i = 0; i < all->count; i++) {
+		may_leave &= !rlk_witness_answers(all->at[i]) ||
+			     all->at[i]->said.masters[0].server.address.port >= SIM_FOREIGN_PORT;
+	}
+	sim_fail_if(!may_leave && link->url->group->generation == 0,
+		    "client %u leaves a group that is still there", client->index);
+	link->has_left = true;
+}
+
 void sim_groups_turn(const struct sim_client *client)
 {
+	for (unsigned i = 0; i < sim->url_count; i++) {
+		if (client->groups[i] != NULL) {
+			check_leaving(client, client->groups[i]);
+		}
+	}
 	for (unsigned i = 0; sim->group_count > 0 && i < client->cluster.node_count; i++) {
 		const struct sim_conn *conn = client->links[i].conn;
 

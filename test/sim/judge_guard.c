@@ -168,7 +168,7 @@ static uint64_t latest_us(const struct sim_conn *conn, const struct rlk_enrolmen
 	uint64_t changed_us = later(client->links[conn->node].met.changed_us, client->astray_us);
 
 	/* Law of silence: the client's former group may only be cut off. */
-	if (conn->epoch != 0 && sim->servers[conn->server].group->generation > 0) {
+	if (conn->epoch != 0 && sim_conn_link(conn)->has_left) {
 		until_us = later(until_us, sim_client_now(client) + with_drift_us(conn, TRUST_US) +
 						   with_drift_us(conn, max_ttl_us(conn)));
 	}

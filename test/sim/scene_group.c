@@ -232,6 +232,67 @@ TEST(a_slot_that_returns_after_a_failover_does_not_bring_back_its_old_term)
 	assert_first_lock_after(13 * S);
 }
 
+TEST(a_running_client_continues_a_term_even_if_a_new_client_comes_first)
+{
+	struct sim_client *carol;
+
+	scene_group(SIM_CLUSTER, 3);
+	sim_group_raise_epoch(the_group, 0);
+	sim_group_settle(the_group);
+	carol = scene_client();
+	ck_assert_int_eq(scene_try(carol), REDLOCK_ENOQUORUM);
+	sim_run(2 * S);
+	ck_assert_int_eq(scene_try(carol), REDLOCK_OK);
+}
+
+TEST(a_master_that_wins_a_tie_of_epochs_begins_a_new_term)
+{
+	scene_group(SIM_CLUSTER, 3);
+	sim_client_pause(alice);
+	scene_depose();
+	sim_run(TERM_GUARD_US);
+	scene_holding(scene_lock(bob));
+	sim_client_pause(bob);
+	sim_group_win_back(the_group, 0, 0);
+	sim_group_settle(the_group);
+	sim_client_resume(alice);
+	ck_assert_uint_gt(scene_until_had_us(scene_waiting(scene_lock(alice))), 13 * S);
+}
+
+TEST(an_idle_client_notices_that_its_master_has_been_a_replica)
+{
+	unsigned master;
+
+	scene_group(SIM_SENTINEL, 3);
+	master = sim_group_master(the_group, 0)->index;
+	sim_run(41 * S);
+	scene_holding(scene_lock(alice));
+	sim_demote(master);
+	sim_run(3 * S);
+	sim_promote(master, SIM_FORGETS_ALL);
+	ck_assert_int_eq(scene_try(bob), REDLOCK_ENOQUORUM);
+}
+
+TEST(a_client_that_returns_to_a_master_in_the_same_epoch_begins_a_new_term)
+{
+	static void (*const moves[])(struct sim_group *, unsigned) = {sim_group_repoint,
+								      sim_group_pass_address};
+
+	for (unsigned i = 0; i < 2; i++) {
+		scene_group(SIM_SENTINEL, 3);
+		for (unsigned host = 2; host-- > 0;) {
+			moves[i](the_group, host);
+			for (unsigned machine = 0; machine < 3; machine++) {
+				sim_group_learn(the_group, machine);
+			}
+			sim_run(12 * S);
+			ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+			sim_run(3 * S);
+			ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+		}
+	}
+}
+
 TEST(fencing_tokens_rise_above_the_last_that_a_deposed_master_could_grant)
 {
 	uint64_t fence;

@@ -184,3 +184,91 @@ TEST(witnesses_for_which_there_is_no_memory_are_still_part_of_the_total)
 	sim_run(1 * S);
 	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
 }
+
+TEST(one_address_is_enough_for_three_sentinels_and_causes_a_warning_with_more)
+{
+	for (unsigned machines = 3; machines <= 5; machines += 2) {
+		scene_group_new(SIM_SENTINEL, machines, 1)->count = 1;
+		alice = scene_client();
+		ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+		ck_assert(alice->groups[0]->was_told_to_list_all == (machines > 3));
+	}
+}
+
+/* ---- Strangers ------------------------------------------------------------------------------- */
+
+TEST(clients_stay_with_the_group_that_has_most_addresses_and_name_the_stranger)
+{
+	for (enum sim_tie tie = SIM_NO_TIE; tie <= SIM_SAME_ID; tie++) {
+		struct sim_url *url = scene_group_new(SIM_CLUSTER, 3, 1);
+
+		scene_enter();
+		url->strangers = (struct sim_strangers){9, tie};
+		sim_run(10 * S);
+		ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+		ck_assert_int_eq(scene_try(scene_client()), REDLOCK_OK);
+		ck_assert(alice->groups[0]->was_told_of_stranger);
+		ck_assert_uint_eq(witnesses_of(alice)->total, 3);
+	}
+}
+
+TEST(a_sentinel_that_knows_both_groups_is_named_and_leads_no_client_to_the_other)
+{
+	struct sim_url *url = scene_group_new(SIM_SENTINEL, 3, 1);
+
+	scene_enter();
+	url->strangers = (struct sim_strangers){9, SIM_KNOWS_BOTH};
+	sim_run(10 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+	ck_assert(alice->groups[0]->was_told_of_stranger);
+	url->strangers.count = 0;
+	sim_run(5 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
+TEST(a_client_refuses_while_strangers_have_half_of_its_addresses_or_all)
+{
+	for (unsigned count = 1; count <= 2; count++) {
+		struct sim_url *url = scene_group_new(SIM_CLUSTER, 3, 1);
+
+		url->count = count;
+		scene_enter();
+		url->strangers.count = 3;
+		sim_run(2 * TERM_GUARD_US);
+		ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+		url->strangers.count = 0;
+		sim_run(2 * S);
+		ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+	}
+}
+
+TEST(silent_addresses_delay_a_new_client_only_if_they_are_half_of_the_url)
+{
+	for (unsigned count = 2; count <= 3; count++) {
+		uint64_t took_us;
+
+		scene_group_new(SIM_CLUSTER, 3, 1)->count = count;
+		alice = scene_client();
+		scene_cut_off(alice, 1, 2, HOUR);
+		took_us = scene_took_us(scene_holding(scene_lock(alice)), RLK_ACQUIRED);
+		ck_assert((took_us > 10 * MS) == (count == 2));
+	}
+}
+
+TEST(a_client_follows_a_rebuilt_group_after_a_whole_guard_even_if_others_use_it_already)
+{
+	for (enum sim_group_kind kind = 0; kind < SIM_GROUP_KINDS; kind++) {
+		uint64_t took_us;
+
+		scene_group(kind, 5);
+		sim_client_pause(alice);
+		the_group->witnesses[1].is_retired = the_group->witnesses[2].is_retired = true;
+		sim_group_rebuild(the_group);
+		sim_run(2 * TERM_GUARD_US);
+		ck_assert_int_eq(scene_try(bob), REDLOCK_OK);
+		sim_client_resume(alice);
+		took_us = scene_until_had_us(scene_waiting(scene_lock(alice)));
+		ck_assert_uint_gt(took_us, 13 * S);
+		ck_assert_uint_lt(took_us, TERM_GUARD_US);
+	}
+}

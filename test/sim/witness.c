@@ -9,7 +9,6 @@
 
 #define LISTED_NAME "name"
 #define FOREIGN_NAME "foreign"
-#define FOREIGN_PORT 90000
 
 struct entry {
 	struct rlk_witness core;
@@ -130,7 +129,7 @@ static void testify(struct sim_question *question, struct rlk_testimony *said,
 static struct rlk_member stranger_of(const struct sim_question *question, unsigned index)
 {
 	const struct sim_url *url = question->link->url;
-	struct rlk_member member = {.address = {FOREIGN_NAME, FOREIGN_PORT + index}};
+	struct rlk_member member = {.address = {FOREIGN_NAME, SIM_FOREIGN_PORT + index}};
 
 	sim_member_name(&member, 0);
 	if (index == 0 && url->strangers.tie != SIM_NO_TIE) {
@@ -144,7 +143,7 @@ static void testify_as_stranger(struct sim_question *question, struct rlk_testim
 {
 	const struct sim_url *url = question->link->url;
 	unsigned self =
-		(unsigned)rlk_until(question->entry->core.member.address.port, FOREIGN_PORT);
+		(unsigned)rlk_until(question->entry->core.member.address.port, SIM_FOREIGN_PORT);
 
 	memcpy(said->id, stranger_of(question, self).id, sizeof said->id);
 	for (unsigned slot = 0; slot < url->group->slots; slot++) {
@@ -162,12 +161,17 @@ static void testify_as_stranger(struct sim_question *question, struct rlk_testim
 	sim->tally.strangers++;
 }
 
-/* It is assumed that a stranger is not the only one to answer a new client in time. */
+/* It is assumed that a stranger is not the only one to answer a new client in time. If it has
+ * the only address, the other strangers stay silent, so that a client cannot confirm their master.
+ */
 static bool may_hear_stranger(const struct sim_question *question)
 {
 	const struct entry *first = (const struct entry *)question->link->core.witnesses.at[0];
 	struct sim_question *own = first->question;
 
+	if (question->link->url->count == 1 && sim_assumes(SIM_STABLE_ADDRESSES)) {
+		return question->entry == first;
+	}
 	if (question->link->has_met_own || !sim_assumes(SIM_STABLE_ADDRESSES)) {
 		return true;
 	}
@@ -178,6 +182,20 @@ static bool may_hear_stranger(const struct sim_question *question)
 	own->is_sure = sim_clock_at(&own->client->clock, own->answer_us) <
 		       own->said.asked_us + rlk_us(sim->config.connect_timeout_ms) / 4;
 	return own->is_sure;
+}
+
+/* A question to the URL's last address is over. */
+static void note_last_address(struct sim_group_link *link, const struct rlk_witness *witness,
+			      bool is_stranger)
+{
+	if (witness != link->core.witnesses.at[link->url->count - 1]) {
+		return;
+	}
+	if (!is_stranger || link->url->count > 2) {
+		link->outnumbered_us = 0;
+	} else if (link->outnumbered_us == 0) {
+		link->outnumbered_us = rlk_now(link->core.cluster);
+	}
 }
 
 static void read_answer(struct sim_question *question)
@@ -196,6 +214,8 @@ static void read_answer(struct sim_question *question)
 										     : &lost);
 		return;
 	}
+	note_last_address(question->link, &question->entry->core,
+			  question->is_foreign && url->strangers.tie == SIM_NO_TIE);
 	if (question->is_foreign) {
 		testify_as_stranger(question, &said, others);
 	} else {
@@ -265,7 +285,7 @@ static void on_question(void *data)
 /* SIM_MACHINES_MAX: nothing answers there. */
 static unsigned find_machine(const struct sim_url *url, const struct rlk_address *address)
 {
-	if (address->port >= FOREIGN_PORT) {
+	if (address->port >= SIM_FOREIGN_PORT) {
 		return url->machines[url->count - 1];
 	}
 	if (strcmp(address->host, LISTED_NAME) == 0) {
@@ -295,7 +315,7 @@ static void ask(struct rlk_group *group, struct rlk_witness *witness)
 	question->link = link;
 	question->entry = entry;
 	question->machine = machine;
-	question->is_foreign = witness->member.address.port >= FOREIGN_PORT ||
+	question->is_foreign = witness->member.address.port >= SIM_FOREIGN_PORT ||
 			       (link->url->strangers.count > 0 &&
 				witness == group->witnesses.at[link->url->count - 1]);
 	question->said.asked_us = sim_client_now(question->client);
@@ -307,7 +327,7 @@ static void hang_up(struct rlk_group *group, struct rlk_witness *witness)
 {
 	struct entry *entry = (struct entry *)witness;
 
-	(void)group;
+	note_last_address((struct sim_group_link *)group, witness, false);
 	if (entry->question != NULL) {
 		entry->question->entry = NULL;
 	}
@@ -417,13 +437,13 @@ static uint64_t find_epoch(const struct sim_group *group, unsigned slot,
 
 static void note_try(struct sim_group_link *link, const struct sim_epoch *epoch)
 {
-	if (link->tried_us != 0 && link->generation != epoch->generation) {
-		link->rebuilt_us = sim->now_us;
+	if (link->generation < epoch->generation) {
+		link->rebuilt_us = link->tried_us != 0 ? sim->now_us : 0;
+		link->generation = epoch->generation;
 	}
 	if (link->host != epoch->host) {
 		link->tried_former_us = link->tried_us;
 	}
-	link->generation = epoch->generation;
 	link->host = epoch->host;
 	link->tried_us = sim->now_us;
 }
@@ -435,8 +455,8 @@ static unsigned route_to_master(struct sim_conn *conn, const struct sim_place_us
 	const struct sim_group *group = place->group;
 	unsigned host = 0;
 
-	sim_fail_if(master->server.address.port >= FOREIGN_PORT, "client %u follows another group",
-		    conn->client->index);
+	sim_fail_if(master->server.address.port >= SIM_FOREIGN_PORT,
+		    "client %u follows another group", conn->client->index);
 	while (group->addresses[host] != master->server.address.port % 1000) {
 		host++;
 	}

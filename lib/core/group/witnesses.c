@@ -324,7 +324,8 @@ static struct rlk_witness *remove_disowned(struct rlk_witnesses *all, uint64_t n
 			unneeded = all->at[i]->listed ? unneeded : all->at[i];
 		}
 		/* A stranger that has gone silent no longer disputes the URL. */
-		if (disowned[i] && all->at[i]->stranger && all->settled) {
+		if (disowned[i] && all->at[i]->stranger && all->at[i]->failures > 0 &&
+		    all->settled) {
 			all->at[i]->roster.count = 0;
 		}
 	}

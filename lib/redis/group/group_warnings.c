@@ -44,7 +44,5 @@ void rlk_group_explain_stranger(const struct rlk_group *group, unsigned voter,
 	}
 	rlk_address_show(address, stranger->member.address.host, stranger->member.address.port);
 	rlk_node_error_set(why, REDLOCK_NODE_ERROR_NOT_WITNESS,
-			   "%.80s " RLK_PHRASE_NOT_WITNESS
-			   "member of the same group as the other servers",
-			   address);
+			   "the server at %.80s belongs to another group", address);
 }
