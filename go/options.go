@@ -332,7 +332,7 @@ func (options Options) ofClient() *Options {
 
 // severalURLs matches a second scheme, or a comma where the host of a single server belongs. A password, the path of a socket
 // and the URL of a group may contain commas.
-var severalURLs = regexp.MustCompile(`[,;|\s](rediss?(\+sentinel|\+cluster)?|valkeys?|unix)://|^((rediss?|valkeys?)://(.*@)?)?[^@/]*,[^@]*$`)
+var severalURLs = regexp.MustCompile(`[,;|\s]((redis|valkey)s?(\+sentinel|\+cluster)?|unix)://|^((rediss?|valkeys?)://(.*@)?)?[^@/]*,[^@]*$`)
 
 // checkURLs refuses what the library would not get to see as it was meant. It never shows a URL, which may contain a password.
 func checkURLs(urls []string) *Error {

@@ -146,6 +146,8 @@ func TestTheURLOfAGroupIsOneElement(t *testing.T) {
 		"redis+sentinel://:p,q@a,b,c/main?sentinel_password=r,s": true,
 		"rediss+cluster://a:1,b:2?voters=3":                      true,
 		"unix:///run/redis,redis+cluster://a":                    false,
+		"unix:///run/redis,valkeys+cluster://a":                  false,
+		"valkey+sentinel://a,b/main":                             true,
 		"redis://a,b,c":                                          false,
 	} {
 		if err := checkURLs([]string{url}); (err == nil) != isOne {

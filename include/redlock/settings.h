@@ -20,10 +20,11 @@ extern "C" {
  *                        host. The scheme valkeys:// is a synonym.
  *   unix:///path[?db=n]  A Unix domain socket. A user and password may precede the path, as in
  *                        unix://user:password@/path.
- *   redis+sentinel://[user:password@]host[:port],host,host/name[/db]
- *                        The master that these Sentinels know by this name. List at least three,
- *                        each by its own address; the default port is 26379. The user and password
- *                        are the master's. If the Sentinels have their own, append
+ *   redis+sentinel://[user:password@]host[:port][,host...]/name[/db]
+ *                        The master that these Sentinels know by this name. The group needs at
+ *                        least three. One address is enough for three, but list all Sentinels of a
+ *                        larger group; the default port is 26379. The user and password are the
+ *                        master's. If the Sentinels have their own, append
  *                        ?sentinel_password=password, and &sentinel_username=user for an ACL user.
  *   redis+cluster://[user:password@]host[:port][,host...][?voters=3]
  *                        The Redis Cluster of these servers. All locks are in one slot. With
@@ -31,9 +32,14 @@ extern "C" {
  *                        in its list, and the key format must not have a hash tag.
  *
  * The last two forms name a group of at most 64 Sentinels or Cluster servers, whose failovers the
- * client follows. For TLS, write rediss+sentinel:// or rediss+cluster://. A group's URL is one
- * element of @urls, and counts as one node, or as three with voters=3. A list must not contain a
- * group twice, or beside one of its members. See docs/deployments.md.
+ * client follows. For TLS, write rediss+sentinel:// or rediss+cluster://. At an IP address that the
+ * group announces, the certificate must match that address or any host in the URL. In these schemes
+ * too, valkey is a synonym for redis.
+ *
+ * A group's URL is one element of @urls, and counts as one node, or as three with voters=3. A list
+ * must not contain a group twice, or beside one of its members. Sentinel URLs with the same name
+ * are taken for one group unless each has at least three addresses. See
+ * docs/sentinel-and-cluster.md.
  *
  * To specify an old and a new list of nodes, separate them with the element "|". A lock then needs
  * a majority of each list. See redlock_client_set_nodes(), and the procedure for changing servers

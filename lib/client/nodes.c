@@ -79,6 +79,14 @@ static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 					 "because its shards are not independent servers",
 					 number);
 		}
+		if (rlk_url_may_share_group(url, other)) {
+			return rlk_error(error, REDLOCK_EINVAL,
+					 RLK_SUBJECT_URL
+					 "%u: same master name as node %u: list all Sentinels of a "
+					 "group in one URL; separate groups need different names, "
+					 "or three addresses each",
+					 number, given->numbers[i]);
+		}
 		if (is_member(url, other) || is_member(other, url)) {
 			return rlk_error(error, REDLOCK_EINVAL,
 					 RLK_SUBJECT_URL

@@ -103,6 +103,10 @@ static const struct {
 	{"rediss+sentinel://", RLK_URL_TLS, RLK_URL_SENTINEL},
 	{"redis+cluster://", RLK_URL_TCP, RLK_URL_CLUSTER},
 	{"rediss+cluster://", RLK_URL_TLS, RLK_URL_CLUSTER},
+	{"valkey+sentinel://", RLK_URL_TCP, RLK_URL_SENTINEL},
+	{"valkeys+sentinel://", RLK_URL_TLS, RLK_URL_SENTINEL},
+	{"valkey+cluster://", RLK_URL_TCP, RLK_URL_CLUSTER},
+	{"valkeys+cluster://", RLK_URL_TLS, RLK_URL_CLUSTER},
 };
 
 /* Generated passwords often hold '/', '?' or '#', which end that part of a URL. The sign of it is

@@ -41,6 +41,8 @@ const char *rlk_url_parse(struct rlk_url *url, const char *text);
 bool rlk_url_same(const struct rlk_url *a, const struct rlk_url *b);
 /* Do they name one group, as far as the text tells? */
 bool rlk_url_same_group(const struct rlk_url *a, const struct rlk_url *b);
+/* Do they look like the Sentinels of one group, spread over several URLs? */
+bool rlk_url_may_share_group(const struct rlk_url *a, const struct rlk_url *b);
 /* Is this address among the hosts in the URL of a group? */
 bool rlk_url_lists_host(const struct rlk_url *url, const char *host, unsigned port);
 /* Makes the URL of a group that of its node number @voter, counted from 0. */

@@ -21,7 +21,7 @@ URL_FORM = 'pass the servers as URLs, as in ["redis://:PASSWORD@HOST:6379", "red
 SENTINEL_FORM = 'for Sentinel, pass one URL, as in "redis+sentinel://HOST,HOST,HOST/NAME"'
 CLUSTER_FORM = 'for a Cluster, pass one URL, as in "redis+cluster://HOST:6379"'
 
-_TLS_SCHEMES = (b"rediss://", b"valkeys://", b"rediss+sentinel://", b"rediss+cluster://")
+_TLS_SCHEMES = (b"rediss://", b"valkeys://", b"rediss+", b"valkeys+")
 
 _DEFAULTS = lib.Options()
 lib.options_init(lib.by(_DEFAULTS), ctypes.sizeof(_DEFAULTS))

@@ -51,7 +51,7 @@ static void check_group(const struct rlk_url *url)
 	}
 	REQUIRE(*at == '\0' && count >= 1 && count <= RLK_GROUP_MAX);
 	if (url->group == RLK_URL_SENTINEL) {
-		REQUIRE(count >= 3 && url->name[0] != '\0' && url->voters == 1);
+		REQUIRE(url->name[0] != '\0' && url->voters == 1);
 	} else {
 		REQUIRE(url->db == 0 && (url->voters == 1 || url->voters == 3));
 	}

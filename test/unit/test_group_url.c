@@ -50,6 +50,8 @@ TEST(good_urls_are_understood)
 		{MAIN "/2?sentinel_password=p", ABC, "a:26379/main", 2, 1},
 		{"REDISS+Sentinel://a,b,c/My%2Fdb", ABC, "a:26379/My/db", 0, 1},
 		{S "[::1]:1,[::1],a:2/0", "::1 1 ::1 26379 a 2 ", "[::1]:1/0", 0, 1},
+		{S "a/main", "a 26379 ", "a:26379/main", 0, 1},
+		{S "a,b:1/main", "a 26379 b 1 ", "a:26379/main", 0, 1},
 		{C "a", "a 6379 ", "a:6379/cluster", 0, 1},
 		{C "a/?voters=1", "a 6379 ", "a:6379/cluster", 0, 1},
 		{C "u:p@a:1,a:2/0?voters=3", "a 1 a 2 ", "a:1/cluster", 0, 3},
@@ -61,6 +63,23 @@ TEST(good_urls_are_understood)
 		ck_assert_str_eq(url.address, good[i].address);
 		ck_assert_uint_eq(url.db, good[i].db);
 		ck_assert_uint_eq(url.voters, good[i].voters);
+	}
+}
+
+TEST(valkey_is_a_synonym_for_redis)
+{
+	static const char *const ends[] = {"+sentinel://a/m", "s+sentinel://a/m", "+cluster://a",
+					   "s+cluster://a"};
+	struct rlk_url redis;
+	char text[64];
+
+	for (size_t i = 0; i < COUNT(ends); i++) {
+		(void)snprintf(text, sizeof text, "redis%s", ends[i]);
+		parse(text);
+		redis = url;
+		(void)snprintf(text, sizeof text, "valkey%s", ends[i]);
+		parse(text);
+		ck_assert(url.kind == redis.kind && rlk_url_same(&url, &redis));
 	}
 }
 
@@ -78,7 +97,13 @@ TEST(both_passwords_may_contain_commas_and_at_signs)
 TEST(bad_urls_are_refused_by_part)
 {
 	static const char *const bad[][2] = {
-		{S "a,b/main", "host:"},
+		{S "a", "in one URL"},
+		{S "a,b", "in one URL"},
+		{S "a,/main", "host:"},
+		{S "/main", "host:"},
+		{S "a/main,b/main", "name:"},
+		{S "a/main,valkey+sentinel://b/main", "one URL"},
+		{S "a,b,u:p@c/main", "user:"},
 		{S "a,b,A:26379/main", "host:"},
 		{S "a,b,,c/main", "host:"},
 		{S "a, b, c/main", "host:"},
@@ -150,7 +175,7 @@ TEST(the_spellings_of_other_clients_are_answered_with_ours)
 		{"sentinel://a;sentinel://b", S},
 		{"redis-sentinel://p@a,b,c/0#main", S},
 		{"rediss-sentinel://a,b,c?sentinelMasterId=m", "rediss+sentinel://"},
-		{"valkey+sentinel://a,b,c/main", S},
+		{"valkey-sentinel://a,b,c/main", S},
 		{"redis://a?master_name=m&addr=b", S},
 		{"redis://a?sentinelMasterId=m", S},
 		{"redis://a#main", "+sentinel://"},
@@ -163,7 +188,7 @@ TEST(the_spellings_of_other_clients_are_answered_with_ours)
 		{"redis://a,b,c", C},
 		{"rediss://a:1;b:1", "rediss+cluster://"},
 		{"redis-cluster://a,b", C},
-		{"valkeys+cluster://a", "rediss+cluster://"},
+		{"valkeys-cluster://a", "rediss+cluster://"},
 		{"redis://a?addr=b", C},
 		{C "a?addr=b", C},
 	};
@@ -200,8 +225,9 @@ static void mistype(const char *right, int at)
 
 TEST(no_single_typo_reveals_a_password)
 {
-	static const char *const texts[] = {S "u:SEC,RET@a,b,c/m?sentinel_password=SEC@RET:1",
-					    MAIN "?sentinel_password=SECRET", C ":SECRET@a:1,b"};
+	static const char *const texts[] = {
+		S "u:SEC,RET@a,b,c/m?sentinel_password=SEC@RET:1", MAIN "?sentinel_password=SECRET",
+		C ":SECRET@a:1,b", "valkeys+sentinel://u:SECRET@a:1/m?sentinel_password=SECRET"};
 
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		for (int at = 0; texts[i][at] != '\0'; at++) {
@@ -251,6 +277,9 @@ TEST(a_torn_url_is_refused_without_being_shown)
 		{C "SEC", "RET,redis://d"},
 		{C "SEC:12", "RET@a"},
 		{S "SEC,b,c", "RET/main"},
+		{S "SEC", "RET/main"},
+		{S "SEC/main", "RET/main"},
+		{"valkey+sentinel://SEC:12", "RET@a/main"},
 		{MAIN "?sentinel_password=SEC", "RET:1"},
 		{MAIN "?sentinel_password=SEC", "RET://RET"},
 		{MAIN "?sentinel_password=SEC", "RET==\nredis://d"},
@@ -337,6 +366,9 @@ TEST(a_group_is_one_node_unless_it_has_three_voters)
 	} lists[] = {
 		{3, {X, OTHER, SENTINELS "/m"}},
 		{2, {SENTINELS "/m", SENTINELS "/n"}},
+		{2, {SENTINELS "/m", S "127.0.0.1:6,127.0.0.1:7,127.0.0.1:8/m"}},
+		{2, {S "127.0.0.1:3/m", S "127.0.0.1:4/n"}},
+		{2, {SENTINELS "/m", "|", S "127.0.0.1:6/m"}},
 		{3, {X3}},
 		{3, {X, "|", X3}},
 		{4, {X3, "|", X, OTHER}},
@@ -355,6 +387,10 @@ TEST(a_bad_list_is_refused_by_a_new_client_and_by_a_running_one)
 	static const char *const lists[][3] = {
 		{"%s", X, C "127.0.0.1:2"},
 		{"%s", SENTINELS "/m", SENTINELS "/m/1"},
+		{"%s", S "127.0.0.1:3/m", S "127.0.0.1:4/m"},
+		{"%s", SENTINELS "/m", S "127.0.0.1:6,127.0.0.1:7/m"},
+		{"%s", S "127.0.0.1:6/m", SENTINELS "/m"},
+		{"%s", S "127.0.0.1:3", "SECRET/m"},
 		{"%s", X, MEMBER},
 		{"%s", MEMBER, X},
 		{"%s", X3, OTHER},

@@ -1,6 +1,6 @@
 /* url_group.c - parses and compares the URLs of Sentinel groups and Clusters.
  *
- *   redis+sentinel://[user:password@]host[:26379],host,host/name[/db]
+ *   redis+sentinel://[user:password@]host[:26379][,host...]/name[/db]
  *                    [?sentinel_username=user&sentinel_password=password]
  *   redis+cluster://[user:password@]host[:6379][,host...][/0][?voters=3]
  *
@@ -14,8 +14,6 @@
 
 #include "../../text/group_url.h"
 #include "../url_parts.h"
-
-#define SENTINELS_MIN 3
 
 /* A message that ends with the form of URL to use. */
 #define WITH_FORM(url, text, form)                                                                 \
@@ -71,6 +69,25 @@ bool rlk_url_same_group(const struct rlk_url *a, const struct rlk_url *b)
 		}
 	}
 	return false;
+}
+
+static bool has_three_hosts(const struct rlk_url *url)
+{
+	const char *at = url->hosts;
+	struct rlk_address each;
+	unsigned count = 0;
+
+	while (rlk_url_next_host(&at, each.host, &each.port)) {
+		count++;
+	}
+	return count >= 3;
+}
+
+/* Separate groups often have the same name, but each has three Sentinels of its own. */
+bool rlk_url_may_share_group(const struct rlk_url *a, const struct rlk_url *b)
+{
+	return a->group == RLK_URL_SENTINEL && strcmp(a->name, b->name) == 0 &&
+	       !(has_three_hosts(a) && has_three_hosts(b));
 }
 
 /* A group is shown by its first witness, so that its name does not change in a failover. */
@@ -179,12 +196,6 @@ static const char *take_hosts(struct rlk_url *url, const char **text)
 			      ? "host: too many: the largest supported group has 64 servers"
 			      : add_host(url, take_until(text, ",/?#"));
 	} while (bad == NULL && skip(text, ","));
-	if (bad == NULL && url->group == RLK_URL_SENTINEL && count < SENTINELS_MIN) {
-		return WITH_FORM(url,
-				 "host: list at least three Sentinels, each by its own address, in "
-				 "one URL without spaces: ",
-				 RLK_SENTINEL_FORM);
-	}
 	return bad;
 }
 
@@ -197,7 +208,9 @@ static const char *take_name(struct rlk_url *url, const char **text)
 	skip(text, "/");
 	name = take_until(text, "/?#");
 	if (name.len == 0) {
-		return WITH_FORM(url, "name: the master's name must follow the hosts, as in ",
+		return WITH_FORM(url,
+				 "name: the master's name must follow the hosts, in one URL "
+				 "without spaces: ",
 				 RLK_SENTINEL_FORM);
 	}
 	if (!rlk_url_decode(name, url->name, sizeof url->name)) {
@@ -225,7 +238,7 @@ static const char *take_db(struct rlk_url *url, const char **text)
 	if (db.len == 0 || rlk_url_number(db, is_cluster ? 0 : 65535, &url->db)) {
 		return NULL;
 	}
-	return is_cluster ? "db: a Cluster has only database 0: remove the path after the hosts"
+	return is_cluster ? "db: locks in a Cluster use database 0: remove the path after the hosts"
 			  : WITH_FORM(url, "db: expected a number, as in ", RLK_SENTINEL_FORM "/2");
 }
 
