@@ -105,7 +105,9 @@ type Options struct {
 	// TLS configures connections to rediss:// servers, for example with certificates held in memory. By default, the
 	// client trusts the system's certificate authorities. Unlike in other Redis clients, this option does not turn TLS
 	// on; only the URL does. If no server has a rediss:// URL, Open and SetNodes return ErrInvalid rather than send a
-	// password in clear text. If there is no password, Open logs a warning.
+	// password in clear text. If there is no password, Open logs a warning. At an IP address that a Sentinel group or
+	// Cluster announces, a certificate for a host in its URL is accepted too, unless you set ServerName,
+	// VerifyPeerCertificate or VerifyConnection.
 	TLS *tls.Config
 	// Trace receives one line for each decision of the client. The last lines may arrive after Close has returned. If
 	// the function cannot keep up, lines are dropped.

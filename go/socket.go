@@ -51,6 +51,8 @@ type socket struct {
 	unsaid  []byte // Until the handshake is over.
 	resets  bool   // See resetOnClose.
 
+	otherHosts []string // Those that the certificate may also be for.
+
 	writeGuard sync.Mutex
 	rest       []byte // What the system has not taken at once.
 	writing    bool

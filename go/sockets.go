@@ -206,8 +206,14 @@ func (e *engine) XtlsRenew(why, size int32) int32 {
 	return unchanged
 }
 
+func (e *engine) XtlsAllow(number, name int32) {
+	s := e.sockets[number]
+	s.otherHosts = append(s.otherHosts, e.text(name))
+}
+
 func (e *engine) XtlsStart(number, name int32) {
-	e.sockets[number].secure(e.tls.config(e.options.TLS, e.text(name)))
+	s := e.sockets[number]
+	s.secure(e.tls.config(e.options.TLS, e.text(name), s.otherHosts))
 }
 
 func (e *engine) XtlsWaits(number int32) int32 {

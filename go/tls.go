@@ -58,8 +58,8 @@ func (files *tlsFiles) parse() error {
 	return nil
 }
 
-// config is for a connection to a server of that name.
-func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
+// config is for a connection to a server of that name. For otherHosts, see host_tls_allow() in lib/wasm/host.h.
+func (files *tlsFiles) config(given *tls.Config, name string, otherHosts []string) *tls.Config {
 	config := given.Clone()
 	if config == nil {
 		config = &tls.Config{}
@@ -73,6 +73,32 @@ func (files *tlsFiles) config(given *tls.Config, name string) *tls.Config {
 	if config.ServerName == "" {
 		host, _, _ := strings.Cut(name, "%") // The zone of an address.
 		config.ServerName = strings.TrimSuffix(host, ".")
+		hasOwnCheck := config.InsecureSkipVerify || config.VerifyPeerCertificate != nil || config.VerifyConnection != nil
+		if len(otherHosts) > 0 && !hasOwnCheck {
+			alsoAccept(config, otherHosts)
+		}
 	}
 	return config
+}
+
+// alsoAccept replaces the verification of package tls, which takes only one host, with the same for several.
+func alsoAccept(config *tls.Config, otherHosts []string) {
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		leaf := state.PeerCertificates[0] // A client always has one.
+		options := x509.VerifyOptions{DNSName: config.ServerName, Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		if config.Time != nil {
+			options.CurrentTime = config.Time()
+		}
+		for _, issuer := range state.PeerCertificates[1:] {
+			options.Intermediates.AddCert(issuer)
+		}
+		for _, host := range otherHosts {
+			if leaf.VerifyHostname(options.DNSName) != nil && leaf.VerifyHostname(host) == nil {
+				options.DNSName = host
+			}
+		}
+		_, err := leaf.Verify(options)
+		return err
+	}
 }

@@ -119,6 +119,30 @@ func TestTheConfigurationMaySayWhatCounts(t *testing.T) {
 	says(t, secure(t, newTLSServer(t, "server", "no"), "rediss://localhost", Options{TLS: old}), "protocol version")
 }
 
+func TestOtherHostsDoNotOverruleTheConfiguration(t *testing.T) {
+	t.Parallel()
+	address := strings.TrimPrefix(newTLSServer(t, "name", "no").url(), "redis://")
+	for name, change := range map[string]func(*tls.Config){
+		"":                 func(*tls.Config) {},
+		"ServerName":       func(c *tls.Config) { c.ServerName = "redis.example" },
+		"Time":             func(c *tls.Config) { c.Time = func() time.Time { return time.Unix(1, 0) } },
+		"VerifyConnection": func(c *tls.Config) { c.VerifyConnection = func(tls.ConnectionState) error { return os.ErrInvalid } },
+		"VerifyPeerCertificate": func(c *tls.Config) {
+			c.VerifyPeerCertificate = func(_ [][]byte, chains [][]*x509.Certificate) error { return chains[0][0].VerifyHostname("pinned") }
+		},
+	} {
+		given := trusting(t, "ca.crt")
+		change(given)
+		conn, err := tls.Dial("tcp", address, new(tlsFiles).config(given, "127.0.0.1", []string{"localhost"}))
+		if err == nil {
+			conn.Close()
+		}
+		if (err == nil) != (name == "") || given.InsecureSkipVerify {
+			t.Errorf("with %q: %v", name, err)
+		}
+	}
+}
+
 func TestAServerMayAskForTheCertificateOfTheClient(t *testing.T) {
 	t.Parallel()
 	only := newTLSServer(t, "server", "yes")

@@ -255,6 +255,9 @@ export interface ClientOptions {
    * Options for connections to rediss:// servers, such as certificates and keys held in memory.
    * This option does not turn TLS on. If no server has a rediss:// URL, the client throws `EINVAL`
    * if it would send a password, and otherwise prints a `RedlockWarning`.
+   *
+   * At an IP address that a Sentinel group or Cluster announces, a certificate for a host in its
+   * URL is accepted too, unless you set `servername` or `checkServerIdentity`.
    */
   tls?: TlsOptions;
   /** Receives one line for each decision of the client. */

@@ -143,6 +143,7 @@ class Machine {
           return RENEWAL.failed;
         }
       },
+      tlsAllow: (fd, name) => sockets.allowTlsHost(fd, text(name)),
       tlsStart: (fd, name) => sockets.startTls(fd, text(name)),
       tlsWaits: (fd) => sockets.isInHandshake(fd) ? 1 : 0,
 

@@ -204,10 +204,12 @@ class Sockets {
 
   // ---- TLS ----
 
+  allowTlsHost(fd, host) { (this.#sockets[fd].otherHosts ??= []).push(host); }
+
   startTls(fd, host) {
     const it = this.#sockets[fd];
     it.isSecure = it.handshake = true;
-    it.socket = outside(() => this.tls.connect(it.socket, host));
+    it.socket = outside(() => this.tls.connect(it.socket, host, it.otherHosts));
     this.#listen(it, it.socket);
     // If a write is pending, a failed handshake is reported as EPROTO, without the code of OpenSSL.
     it.socket.cork();

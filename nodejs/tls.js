@@ -58,6 +58,11 @@ const isCertificate = (text) => {
   }
 };
 
+const alsoAccepting = (otherHosts) => (host, certificate) => {
+  const error = tls.checkServerIdentity(host, certificate);
+  return error && otherHosts.every((other) => tls.checkServerIdentity(other, certificate)) ? error : undefined;
+};
+
 class Tls {
   #given;
   #files = {};
@@ -138,12 +143,13 @@ class Tls {
     }
   }
 
-  /** From now on, all goes through TLS. */
-  connect(socket, host) {
+  /** From now on, all goes through TLS. @param otherHosts see host_tls_allow() in lib/wasm/host.h. */
+  connect(socket, host, otherHosts) {
     const { servername } = this.#given;
     const name = (servername || host).replace(/%.*|\.$/, '');
+    const defaults = otherHosts && !servername ? { checkServerIdentity: alsoAccepting(otherHosts) } : {};
     // The certificate must be for `host`. SNI has no addresses, and an empty servername turns it off.
-    return tls.connect({ ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
+    return tls.connect({ ...defaults, ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
   }
 }
 

@@ -106,7 +106,8 @@ bool rlk_dial_done(struct rlk_target to, const redisAsyncContext *ac, int status
 		return true;
 	}
 	renew_tls_files(to.all);
-	if (!rlk_tls_start(&to.all->tls, tls, ac, to.host, why->text, sizeof why->text)) {
+	if (!rlk_tls_start(&to.all->tls, tls, ac, rlk_tls_hosts_of(to.url, to.host, to.port),
+			   why->text, sizeof why->text)) {
 		why->code = REDLOCK_NODE_ERROR_OTHER;
 		return false;
 	}

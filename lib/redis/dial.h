@@ -16,7 +16,7 @@ struct rlk_link;
 struct rlk_target {
 	struct rlk_links *all;
 	const struct rlk_url *url; /* Of the node: says how to connect. */
-	const char *host;	   /* The name that its certificate must have. */
+	const char *host;	   /* As listed or announced. */
 	const char *ip;
 	unsigned port;
 	bool greeted;				    /* It has said something. */

@@ -1,5 +1,5 @@
 /* tls.h - what a platform supplies for TLS on the socket of a hiredis context. The certificate must
- * be for the URL's host.
+ * be for one of the hosts that tls_hosts.c allows.
  *
  * lib/system does it with OpenSSL, and lib/wasm/tls.c leaves it to the host program. A build
  * without TLS gets the stubs at the end. */
@@ -10,6 +10,7 @@
 #include <redlock/redlock.h>
 
 #include "tls_failure.h"
+#include "tls_hosts.h"
 
 /* Many times the size of a system's bundle of authorities: a larger file was named by mistake. */
 #define RLK_TLS_FILE_MAX ((size_t)16 << 20)
@@ -48,7 +49,7 @@ struct rlk_tls {
 /* The TLS side of one connection; all zero for a plain one. */
 struct rlk_tls_peer {
 	struct ssl_st *ssl; /* From rlk_tls_start() to rlk_tls_end(). */
-	const char *host;   /* As in the URL. */
+	struct rlk_tls_hosts hosts;
 	int socket;
 	bool full;			/* The last write waits for room in the socket. */
 	bool may_read;			/* The socket is read once for each event. */
@@ -66,10 +67,10 @@ struct rlk_tls_peer {
 
 /* ---- One connection -------------------------------------------------------------------------- */
 
-/* Prepare the connection, in the connect callback of @ac. @peer and @host must outlive it. Returns
+/* Prepare the connection, in the connect callback of @ac. @peer and @hosts must outlive it. Returns
  * false and the reason in @why on failure; then end @ac as after any failure. */
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-		   const char *host, char *why, size_t size);
+		   struct rlk_tls_hosts hosts, char *why, size_t size);
 
 /* Writing and reading continue the handshake first, and set c->err if the connection has failed. */
 
@@ -146,10 +147,10 @@ static inline void rlk_tls_end_thread(void)
 }
 
 static inline bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer,
-				 const redisAsyncContext *ac, const char *host, char *why,
+				 const redisAsyncContext *ac, struct rlk_tls_hosts hosts, char *why,
 				 size_t size)
 {
-	(void)tls, (void)peer, (void)ac, (void)host, (void)why, (void)size;
+	(void)tls, (void)peer, (void)ac, (void)hosts, (void)why, (void)size;
 	return false;
 }
 

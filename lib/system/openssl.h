@@ -14,6 +14,8 @@
 #include <openssl/x509v3.h>
 #include <stdbool.h>
 
+#define RLK_HOST_CHECK_FLAGS X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS
+
 #ifndef RLK_LOAD_OPENSSL
 
 static inline bool rlk_openssl_load(char *why, size_t size)
@@ -51,6 +53,7 @@ bool rlk_openssl_load(char *why, size_t size);
 	X(X509_STORE_CTX_get_ex_data) X(X509_STORE_add_cert) X(X509_STORE_set_flags) \
 	X(X509_VERIFY_PARAM_set1_host) X(X509_VERIFY_PARAM_set1_ip_asc) \
 	X(X509_VERIFY_PARAM_set_hostflags) X(X509_free) X(X509_get_ext_d2i) \
+	X(X509_STORE_CTX_set_error) X(X509_check_host) X(X509_check_ip_asc) \
 	X(X509_get_subject_name) X(X509_verify_cert_error_string)
 /* clang-format on */
 
@@ -128,11 +131,14 @@ extern struct rlk_openssl {
 #define X509_STORE_CTX_get0_cert rlk_openssl.X509_STORE_CTX_get0_cert_
 #define X509_STORE_CTX_get_error rlk_openssl.X509_STORE_CTX_get_error_
 #define X509_STORE_CTX_get_ex_data rlk_openssl.X509_STORE_CTX_get_ex_data_
+#define X509_STORE_CTX_set_error rlk_openssl.X509_STORE_CTX_set_error_
 #define X509_STORE_add_cert rlk_openssl.X509_STORE_add_cert_
 #define X509_STORE_set_flags rlk_openssl.X509_STORE_set_flags_
 #define X509_VERIFY_PARAM_set1_host rlk_openssl.X509_VERIFY_PARAM_set1_host_
 #define X509_VERIFY_PARAM_set1_ip_asc rlk_openssl.X509_VERIFY_PARAM_set1_ip_asc_
 #define X509_VERIFY_PARAM_set_hostflags rlk_openssl.X509_VERIFY_PARAM_set_hostflags_
+#define X509_check_host rlk_openssl.X509_check_host_
+#define X509_check_ip_asc rlk_openssl.X509_check_ip_asc_
 #define X509_free rlk_openssl.X509_free_
 #define X509_get_ext_d2i rlk_openssl.X509_get_ext_d2i_
 #define X509_get_subject_name rlk_openssl.X509_get_subject_name_

@@ -1,7 +1,7 @@
 /* tls.c - rediss://: OpenSSL between the buffers of hiredis and the socket.
  *
- * Each connection gets an SSL object that expects the host of its URL, by name or by address, and
- * there is no way to ask for less.
+ * Each connection gets an SSL object that expects the dialed host, by name or by address, and
+ * there is no way to ask for less. tls_error.c checks the other hosts of redis/tls_hosts.h.
  *
  * OpenSSL uses the socket through our own BIO. That sends without SIGPIPE, and reads once for each
  * call of rlk_tls_read() and at no other time. So OpenSSL may read ahead: no whole record stays in
@@ -17,8 +17,6 @@
 #include <sys/socket.h>
 
 #include "../redis/platform.h"
-#include "../redis/url.h"
-#include "../text/idna.h"
 #include "fork_gate.h"
 #include "openssl.h"
 
@@ -201,41 +199,29 @@ static bool expect(SSL *ssl, const char *host)
 {
 	X509_VERIFY_PARAM *expected = SSL_get0_param(ssl);
 	char name[RLK_HOST_MAX];
-	size_t len;
 
-	if (!rlk_idna(host, name, sizeof name)) { /* As DNS has it, and so certificates. */
+	if (!rlk_tls_name(host, name)) {
 		return false;
-	}
-	if (strchr(name, ':') != NULL) {
-		name[strcspn(name, "%")] = '\0'; /* The scope of an IPv6 address. */
-	}
-	len = strlen(name);
-	if (len > 0 && name[len - 1] == '.') {
-		name[--len] = '\0';
 	}
 	if (is_address(name)) {
 		return X509_VERIFY_PARAM_set1_ip_asc(expected, name) == 1;
 	}
-	/* OpenSSL would read "" as any name, and a dot in front as any name below. */
-	if (len == 0 || name[0] == '.') {
-		return false;
-	}
-	X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-	return X509_VERIFY_PARAM_set1_host(expected, name, len) == 1 &&
+	X509_VERIFY_PARAM_set_hostflags(expected, RLK_HOST_CHECK_FLAGS);
+	return X509_VERIFY_PARAM_set1_host(expected, name, strlen(name)) == 1 &&
 	       SSL_set_tlsext_host_name(ssl, name) == 1;
 }
 
 static bool start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-		  const char *host, char *why, size_t size)
+		  struct rlk_tls_hosts hosts, char *why, size_t size)
 {
 	BIO *bio = BIO_new(tls->socket);
 	const char *fault = NULL;
 
 	*peer = (struct rlk_tls_peer){
-		.ssl = SSL_new(tls->context), .host = host, .socket = (int)ac->c.fd};
+		.ssl = SSL_new(tls->context), .hosts = hosts, .socket = (int)ac->c.fd};
 	if (peer->ssl == NULL || bio == NULL || SSL_set_app_data(peer->ssl, peer) != 1) {
 		fault = "out of memory";
-	} else if (!expect(peer->ssl, host)) {
+	} else if (!expect(peer->ssl, hosts.dialed)) {
 		fault = "TLS: this host name cannot be checked against a certificate";
 	}
 	if (fault != NULL) {
@@ -253,12 +239,12 @@ static bool start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsy
 }
 
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-		   const char *host, char *why, size_t size)
+		   struct rlk_tls_hosts hosts, char *why, size_t size)
 {
 	bool started;
 
 	rlk_fork_gate_enter(RLK_GATE_BRIEF);
-	started = start(tls, peer, ac, host, why, size);
+	started = start(tls, peer, ac, hosts, why, size);
 	rlk_fork_gate_leave(RLK_GATE_BRIEF);
 	return started;
 }

@@ -99,7 +99,7 @@ static void note_certificate_fault(struct rlk_tls_peer *peer, X509_STORE_CTX *st
 
 	failure->cause = (int)certificate_cause(error);
 	if (failure->cause == RLK_TLS_WRONG_NAME) {
-		(void)rlk_idna(peer->host, host, sizeof host); /* tls.c has done it, too. */
+		(void)rlk_idna(peer->hosts.dialed, host, sizeof host); /* tls.c has done it, too. */
 		snprintf(failure->host, sizeof failure->host, "%.*s", (int)sizeof failure->host - 1,
 			 host);
 		list_names(failure, X509_STORE_CTX_get0_cert(store));
@@ -109,11 +109,33 @@ static void note_certificate_fault(struct rlk_tls_peer *peer, X509_STORE_CTX *st
 	}
 }
 
+/* OpenSSL cannot be told to expect either an address or a name. */
+static bool is_for_other_host(X509 *cert, struct rlk_tls_hosts hosts)
+{
+	const int not_an_address = -2;
+	char name[RLK_HOST_MAX];
+	int match = 0;
+
+	while (match != 1 && rlk_tls_next_other(&hosts, name)) {
+		match = X509_check_ip_asc(cert, name, 0);
+		if (match == not_an_address) {
+			match = X509_check_host(cert, name, strlen(name), RLK_HOST_CHECK_FLAGS,
+						NULL);
+		}
+	}
+	return match == 1;
+}
+
 static int on_certificate(int ok, X509_STORE_CTX *store)
 {
 	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct rlk_tls_peer *peer = SSL_get_app_data(ssl);
 
+	if (!ok && X509_STORE_CTX_get_error(store) == X509_V_ERR_IP_ADDRESS_MISMATCH &&
+	    is_for_other_host(X509_STORE_CTX_get0_cert(store), peer->hosts)) {
+		X509_STORE_CTX_set_error(store, X509_V_OK);
+		return 1; /* OpenSSL goes on with its other checks. */
+	}
 	if (!ok && peer->failure.cause == RLK_TLS_FINE) {
 		note_certificate_fault(peer, store);
 	}

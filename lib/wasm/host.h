@@ -69,6 +69,9 @@ int host_tls_open(const char *ca_file, const char *cert_file, const char *key_fi
 		  char *why, size_t size);
 /* Before each tlsStart(): see rlk_tls_renew() in redis/tls.h, also for the result. */
 HOST(tlsRenew) int host_tls_renew(char *why, size_t size);
+/* Before tlsStart(): also accept a certificate for this host, unless the program has set a server
+ * name or a check of its own. */
+HOST(tlsAllow) void host_tls_allow(int socket, const char *name);
 /* From now on, all bytes of this socket go through TLS with the server of this name. */
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
 /* Is the handshake under way? */

@@ -28,11 +28,16 @@ void rlk_tls_close(struct rlk_tls *tls)
 }
 
 bool rlk_tls_start(struct rlk_tls *tls, struct rlk_tls_peer *peer, const redisAsyncContext *ac,
-		   const char *host, char *why, size_t size)
+		   struct rlk_tls_hosts hosts, char *why, size_t size)
 {
+	char name[RLK_HOST_MAX];
+
 	(void)tls, (void)why, (void)size;
-	*peer = (struct rlk_tls_peer){.host = host, .socket = ac->c.fd};
-	host_tls_start(ac->c.fd, host);
+	*peer = (struct rlk_tls_peer){.hosts = hosts, .socket = ac->c.fd};
+	while (rlk_tls_next_other(&hosts, name)) {
+		host_tls_allow(ac->c.fd, name);
+	}
+	host_tls_start(ac->c.fd, hosts.dialed);
 	return true;
 }
 
@@ -57,7 +62,7 @@ void rlk_tls_end(struct rlk_tls_peer *peer)
 	const char *name;
 	int found;
 
-	if (peer->host == NULL) {
+	if (peer->hosts.dialed == NULL) {
 		return;
 	}
 	/* The last byte stays NUL, and ends the list. */
@@ -77,5 +82,5 @@ void rlk_tls_end(struct rlk_tls_peer *peer)
 
 bool rlk_tls_waits(const struct rlk_tls_peer *peer)
 {
-	return peer->host != NULL && host_tls_waits(peer->socket);
+	return peer->hosts.dialed != NULL && host_tls_waits(peer->socket);
 }

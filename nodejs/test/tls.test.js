@@ -3,11 +3,13 @@
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
+const net = require('node:net');
 const path = require('node:path');
 const tls = require('node:tls');
 const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
 const { before, describe, it } = require('node:test');
+const { Tls } = require('../tls.js');
 const { clientOf, javascript, place, serversOf, together, until, urlsOf } =
   require('./support.js');
 
@@ -103,6 +105,20 @@ describe('certificates in memory', together, () => {
         () => clientOf(t, urls('localhost'), { tls: options }), { code: 'EINVAL', message });
     }
   });
+});
+
+it("the hosts in a group's URL do not overrule servername or checkServerIdentity", async (t) => {
+  const { servers: [{ port }] } = await start(t, 'name');
+  const shakeHands = async (options) => {
+    const secure = new Tls({ ca: textOf('ca.crt'), ...options });
+    secure.open({});
+    const socket = secure.connect(net.connect(port, '127.0.0.1'), '127.0.0.1', ['localhost']);
+    await once(socket, 'secureConnect').finally(() => socket.destroy());
+  };
+  await shakeHands({});
+  await shakeHands({ servername: '' });
+  await assert.rejects(shakeHands({ servername: 'redis.example' }), /redis\.example/);
+  await assert.rejects(shakeHands({ checkServerIdentity: () => new Error('pinned') }), /pinned/);
 });
 
 it('all connections share one context while the files are unchanged', async (t) => {

@@ -3,13 +3,15 @@
 import os
 import re
 import shutil
+import ssl
 import subprocess
 import threading
 
 import pytest
 
 from connections import (
-    PERSISTENT, assert_works, invalid, log_in_again, reads_once, refusal, write)
+    PERSISTENT, assert_works, invalid, listening, log_in_again, reads_once, refusal, write)
+from groups import Cluster
 from processes import until
 from program import fails
 from servers import count, make_certs, renewed
@@ -70,6 +72,30 @@ def traced(client, words):
 def test_a_server_is_trusted_by_its_authority(program, server, ca):
     for start in "rediss://localhost", "rediss://127.0.0.1", "valkeys://localhost":
         assert_works(program.open([f"{start}:{server.port}"], tls_ca_file=ca, **PERSISTENT))
+
+
+def test_a_certificate_for_a_host_in_the_url_is_good_at_an_announced_ip(program, certs, ca):
+    with Cluster(1, cert=certs / "issued.crt") as group:  # It is only for localhost.
+        group.vote_at_once()
+        master, options = group.master(), {"tls_ca_file": ca, **PERSISTENT}
+        # The witness is a stand-in, so the master can be reached only where it is announced.
+        nodes = f"{master.id} {master.address}@1 myself,master - 0 0 1 connected 0-16383\n"
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certs / "server.crt", certs / "server.key")
+
+        def testify(connection):
+            with context.wrap_socket(connection, server_side=True) as secured:
+                while b"nodes" in secured.recv(4096):
+                    secured.sendall(f"${len(nodes)}\r\n{nodes}\r\n".encode())
+
+        with listening(testify) as port:
+            url = f"rediss+cluster://127.0.0.2:{port},localhost:{port}"
+            assert_works(program.open([url], **options))
+            for listed in master.url, group.url():
+                refusal(program.open([listed], **options), "localhost, not 127.0.0.1")
+            for name, words in ("other", "not 127.0.0.1"), ("future", "yet"), ("forged", "CA"):
+                master.ask("CONFIG", "SET", "tls-cert-file", certs / f"{name}.crt")
+                refusal(program.open([url], **options), f"certificate.*{words}")
 
 
 def test_a_lease_is_renewed_over_tls(secure, server):

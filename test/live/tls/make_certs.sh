@@ -74,6 +74,7 @@ new_key leaf.key
 leaf server ca /CN=server 30 DNS:localhost,IP:127.0.0.1,IP:0:0:0:0:0:0:0:1
 leaf address ca /CN=address 30 IP:127.0.0.1
 leaf other ca /CN=localhost 30 DNS:redis.example,DNS:*.redis.example
+leaf name ca /CN=name 30 DNS:localhost
 leaf foreign ca /CN=foreign 30 DNS:xn--bcher-kva.example
 leaf common ca /CN=localhost 30
 leaf many ca /CN=many 30 "$many"

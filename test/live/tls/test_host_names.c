@@ -45,7 +45,7 @@ static bool shake_hands(struct rlk_tls_peer *peer, redisContext *c)
 	return c->err == 0;
 }
 
-static bool is_for(struct rlk_tls *context, const char *host)
+static bool passes(struct rlk_tls *context, struct rlk_tls_hosts hosts)
 {
 	static struct rlk_tls_peer peer;
 	static char why[RLK_NODE_ERROR_MAX];
@@ -54,7 +54,7 @@ static bool is_for(struct rlk_tls *context, const char *host)
 
 	ck_assert_ptr_nonnull(ac);
 	ck_assert_int_eq(ac->err, 0);
-	good = rlk_tls_start(context, &peer, ac, host, why, sizeof why);
+	good = rlk_tls_start(context, &peer, ac, hosts, why, sizeof why);
 	words = why;
 	if (good) {
 		static struct rlk_node_error error;
@@ -66,6 +66,21 @@ static bool is_for(struct rlk_tls *context, const char *host)
 	rlk_tls_end(&peer);
 	redisAsyncFree(ac);
 	return good;
+}
+
+/* A host in a group's URL matches by the same rules, but only at an announced IP address. */
+static bool is_for(struct rlk_tls *context, const char *host)
+{
+	static struct rlk_url url = {.group = RLK_URL_CLUSTER};
+	bool announced;
+
+	(void)snprintf(url.hosts, sizeof url.hosts, "127.0.0.8 1 %s 1 last.invalid 1 ", host);
+	ck_assert(!passes(context, rlk_tls_hosts_of(&url, "127.0.0.8", 1)));
+	ck_assert(!passes(context, rlk_tls_hosts_of(&url, "announced.invalid", 1)));
+	announced = passes(context, rlk_tls_hosts_of(&url, "127.0.0.9", 1));
+	ck_assert_msg(passes(context, (struct rlk_tls_hosts){.dialed = host}) == announced, "%s",
+		      host);
+	return announced;
 }
 
 static const struct {
@@ -180,7 +195,8 @@ RIG_TEST(a_connection_that_breaks_first_raises_no_signal, tls_certs)
 	rig.options.allocator = &rlk_libc_allocator;
 	ck_assert_int_eq(rlk_tls_open(&context, &rig.options, why, sizeof why), 0);
 	ck_assert_int_eq(sigprocmask(SIG_BLOCK, NULL, &before), 0);
-	ck_assert(rlk_tls_start(&context, &peer, ac, "localhost", why, sizeof why));
+	ck_assert(rlk_tls_start(&context, &peer, ac, (struct rlk_tls_hosts){.dialed = "localhost"},
+				why, sizeof why));
 	begin(&peer, &ac->c);
 	rlk_tls_end(&peer);
 	ck_assert(peer.failure.in_handshake);
