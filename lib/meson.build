@@ -26,7 +26,7 @@ redlock_sources = redlock_text_sources + files(
   'redis/login.c', 'redis/mismatch.c', 'redis/mismatch_rules.c', 'redis/node_error.c',
   'redis/restart_guard.c', 'redis/script.c', 'redis/server_error.c', 'redis/server_info.c',
   'redis/key_type.c', 'redis/recheck.c', 'redis/subscribe.c', 'redis/tls_failure.c',
-  'redis/tls_hosts.c',
+  'redis/tls_hosts.c', 'redis/group/routes.c',
   'redis/url.c', 'redis/url_parts.c', 'redis/warnings.c',
   'redis/group/group_errors.c', 'redis/group/groups.c', 'redis/group/hash_tag.c',
   'redis/group/testimony.c', 'redis/group/url_group.c', 'redis/group/witness.c',

@@ -31,6 +31,8 @@
 /* If there is a fallback, the first choice gets only this fraction of the connect timeout: DNS if
  * older addresses are known, and an address if there are more. */
 #define PATIENCE_PART 4
+/* How often to look whether a pending route is known. */
+#define PENDING_US 10000
 
 /* ---- One address ----------------------------------------------------------------------------- */
 
@@ -103,8 +105,10 @@ static void connect_to_next(struct rlk_link *link)
 	redisAsyncContext *ac;
 
 	link->connecting.address++;
-	link->connecting.hurried = !link->connecting.second_time &&
-				   link->connecting.address < link->connecting.address_count;
+	link->connecting.hurried = link->connecting.route_hurried ||
+				   (!link->connecting.second_time &&
+				    link->connecting.address < link->connecting.address_count);
+	link->login.greeted = false;
 	ac = rlk_dial(rlk_target_of(link), &use, &link->tls, &link->error);
 	if (ac == NULL) {
 		rlk_link_fail(link, link->error.code, link->error.text);
@@ -114,7 +118,6 @@ static void connect_to_next(struct rlk_link *link)
 	ac->data = link;
 	link->wire_node = (struct rlk_wire_node){.tagged = link->tag.text != NULL};
 	link->key_type = (struct rlk_key_type){0};
-	link->login.greeted = false;
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
 	redisAsyncSetConnectCallback(ac, on_connect);
 	set_patience(link, link->connecting.hurried ? PATIENCE_PART : 1);
@@ -188,11 +191,14 @@ static void on_lookups_answered(void *data)
 static void resolve(struct rlk_link *link)
 {
 	const struct rlk_found *found;
-	int failed =
-		link->connecting.lookup == NULL
-			? rlk_links_look_up(link->all, &link->connecting.lookup, link->url.host)
-			: 0;
+	int failed = 0;
 
+	if (link->connecting.lookup == NULL ||
+	    strcmp(link->connecting.looked_up, link->url.host) != 0) {
+		rlk_link_forget_lookup(link);
+		memcpy(link->connecting.looked_up, link->url.host, sizeof link->url.host);
+		failed = rlk_links_look_up(link->all, &link->connecting.lookup, link->url.host);
+	}
 	if (failed != 0) {
 		recall(link, strerror(failed));
 		return;
@@ -203,7 +209,73 @@ static void resolve(struct rlk_link *link)
 		return;
 	}
 	link->connecting.resolving = true;
-	set_patience(link, link->connecting.address_count > 0 ? PATIENCE_PART : 1);
+	set_patience(link, link->connecting.address_count > 0 || link->connecting.route_hurried
+				   ? PATIENCE_PART
+				   : 1);
+}
+
+static void connect_to_host(struct rlk_link *link)
+{
+	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
+		link->connecting.second_time = false;
+	link->connecting.address = 0;
+	link->connecting.route_hurried = rlk_routes_hurry(&link->connecting.routes, link->node);
+	link->error = (struct rlk_node_error){0};
+	if (link->url.kind != RLK_URL_UNIX && !rlk_is_address(link->url.host)) {
+		resolve(link);
+		return;
+	}
+	link->connecting.address_count = 1;
+	if (link->url.kind != RLK_URL_UNIX) {
+		snprintf(link->connecting.addresses[0], sizeof link->connecting.addresses[0],
+			 "%.*s", (int)sizeof link->connecting.addresses[0] - 1, link->url.host);
+	}
+	connect_to_next(link);
+}
+
+/* ---- The routes to the master of a group ----------------------------------------------------- */
+
+static void connect_to_master(struct rlk_link *link)
+{
+	struct rlk_cluster *cluster = link->all->cluster;
+	struct rlk_address master;
+	enum rlk_route route = rlk_routes_get(&link->connecting.routes, link->node, &master);
+
+	link->connecting.route_pending = route == RLK_ROUTE_PENDING;
+	if (route == RLK_ROUTE_PENDING) {
+		rlk_timer_set(&cluster->timers, &link->connecting.patience,
+			      rlk_now(cluster) + PENDING_US);
+		return;
+	}
+	if (route == RLK_ROUTE_NONE) { /* It was pending in vain. */
+		rlk_link_fail(link, REDLOCK_NODE_ERROR_NONE, "");
+		return;
+	}
+	if (strcmp(link->url.host, master.host) != 0) {
+		link->connecting.address_count = 0;
+		memcpy(link->url.host, master.host, sizeof link->url.host);
+	}
+	link->url.port = master.port;
+	connect_to_host(link);
+}
+
+static void leave_route(struct rlk_link *link)
+{
+	struct rlk_routes *routes = &link->connecting.routes;
+	int rank = rlk_dial_error_rank(&link->error, link->login.greeted);
+	bool was_up = link->node->state == RLK_UP;
+
+	if (was_up || routes->turn == 0 || rank > routes->error_rank) {
+		routes->error_rank = rank;
+		routes->error = link->error;
+		rlk_group_name_master(&link->url, &routes->error);
+	}
+	if (!was_up && rlk_routes_next(routes, link->node, link->connecting.left_one)) {
+		connect_to_master(link);
+	} else {
+		link->error = routes->error;
+		rlk_link_lost(link, &link->error);
+	}
 }
 
 /* ---- The link -------------------------------------------------------------------------------- */
@@ -212,7 +284,7 @@ static void resolve(struct rlk_link *link)
 static bool is_another_left(struct rlk_link *link)
 {
 	if (link->connecting.address == link->connecting.address_count &&
-	    link->connecting.left_one) {
+	    link->connecting.left_one && !link->connecting.route_hurried) {
 		link->connecting.left_one = false;
 		link->connecting.second_time = true;
 		link->connecting.address = 0;
@@ -238,8 +310,13 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	struct rlk_link *link = RLK_CONTAINER_OF(timer, struct rlk_link, connecting.patience);
 
 	(void)now_us;
+	if (link->connecting.route_pending) {
+		connect_to_master(link);
+		return;
+	}
 	if (link->connecting.resolving && !link->connecting.failed) {
 		link->connecting.resolving = false;
+		link->connecting.left_one = link->connecting.route_hurried;
 		recall(link, "no answer from DNS yet");
 		return;
 	}
@@ -251,44 +328,21 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	link->connecting.failed = false;
 	if (link->node->state != RLK_UP && is_another_left(link)) {
 		connect_to_next(link);
+	} else if (link->url.group != RLK_URL_SERVER) {
+		leave_route(link);
 	} else {
-		rlk_group_name_master(&link->url, &link->error);
 		rlk_link_lost(link, &link->error);
 	}
 }
 
-static void point_to_master(struct rlk_link *link)
-{
-	const struct rlk_term *term = &link->node->term;
-	const struct rlk_address *master = &term->group->masters[term->voter].server.address;
-
-	if (strcmp(link->url.host, master->host) != 0) {
-		rlk_link_forget_lookup(link);
-		link->connecting.address_count = 0;
-		memcpy(link->url.host, master->host, sizeof link->url.host);
-	}
-	link->url.port = master->port;
-}
-
 void rlk_link_connect(struct rlk_link *link)
 {
-	if (link->url.group != RLK_URL_SERVER) {
-		point_to_master(link);
+	if (link->url.group == RLK_URL_SERVER) {
+		connect_to_host(link);
+	} else {
+		link->connecting.routes = (struct rlk_routes){0};
+		connect_to_master(link);
 	}
-	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
-		link->connecting.second_time = false;
-	link->connecting.address = 0;
-	link->error = (struct rlk_node_error){0};
-	if (link->url.kind != RLK_URL_UNIX && !rlk_is_address(link->url.host)) {
-		resolve(link);
-		return;
-	}
-	link->connecting.address_count = 1;
-	if (link->url.kind != RLK_URL_UNIX) {
-		snprintf(link->connecting.addresses[0], sizeof link->connecting.addresses[0],
-			 "%.*s", (int)sizeof link->connecting.addresses[0] - 1, link->url.host);
-	}
-	connect_to_next(link);
 }
 
 static void on_vanished(struct rlk_link *link)
@@ -304,7 +358,7 @@ static void on_vanished(struct rlk_link *link)
 void rlk_link_disconnect(struct rlk_link *link)
 {
 	rlk_timer_stop(&link->all->cluster->timers, &link->connecting.patience);
-	link->connecting.resolving = false;
+	link->connecting.resolving = link->connecting.route_pending = false;
 	rlk_link_close(link);
 }
 

@@ -3,6 +3,7 @@
 #define RLK_REDIS_CONNECT_H
 
 #include "../core/node.h"
+#include "group/routes.h"
 #include "platform.h"
 #include "url.h"
 
@@ -12,8 +13,9 @@ struct rlk_links;
 /* An attempt to connect: the addresses of the host, and which one is being tried. */
 struct rlk_connecting {
 	struct rlk_lookup *lookup; /* Under way, or over and not used yet. */
-	bool resolving;		   /* This attempt to connect waits for it. */
-	bool recalled;		   /* The addresses are from an earlier look-up. */
+	char looked_up[RLK_HOST_MAX];
+	bool resolving; /* This attempt to connect waits for it. */
+	bool recalled;	/* The addresses are from an earlier look-up. */
 	char addresses[RLK_ADDRESSES_MAX][RLK_ADDRESS_MAX];
 	unsigned address_count, address; /* The next to try; ac has the one before. */
 	bool hurried;			 /* That address has a short timeout. */
@@ -21,6 +23,10 @@ struct rlk_connecting {
 	struct rlk_timer patience;	 /* For one address, login included. */
 	uint64_t connected_us; /* When the socket was connected, and any TLS handshake began. */
 	bool failed;	       /* The timer is to try the next address. */
+	/* Only for a group. */
+	struct rlk_routes routes;
+	bool route_hurried; /* The look-up and all addresses have a short timeout. */
+	bool route_pending; /* The timer is to look whether the route is known by now. */
 };
 
 /* Call once, before any other function on @link. */

@@ -225,3 +225,22 @@ void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tl
 				   RLK_PHRASE_NO_ANSWER " while connecting");
 	}
 }
+
+int rlk_dial_error_rank(const struct rlk_node_error *why, bool greeted)
+{
+	enum { NOTHING, NO_SERVER, PERHAPS_A_SERVER, A_SERVER };
+
+	switch (why->code) {
+	case REDLOCK_NODE_ERROR_NONE:
+		return NOTHING;
+	case REDLOCK_NODE_ERROR_RESOLVE:
+	case REDLOCK_NODE_ERROR_NO_ROUTE:
+	case REDLOCK_NODE_ERROR_REFUSED:
+		return NO_SERVER;
+	case REDLOCK_NODE_ERROR_NO_ANSWER:
+	case REDLOCK_NODE_ERROR_OTHER:
+		return greeted ? A_SERVER : PERHAPS_A_SERVER;
+	default:
+		return A_SERVER;
+	}
+}

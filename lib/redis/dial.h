@@ -41,6 +41,10 @@ void rlk_dial_lost(struct rlk_target to, const redisAsyncContext *ac,
 void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,
 		      struct rlk_node_error *why);
 
+/* Of the errors at several addresses, one with a higher rank says more about what to correct.
+ * @greeted: a server has replied there. */
+int rlk_dial_error_rank(const struct rlk_node_error *why, bool greeted);
+
 /* Fill @argv with HELLO, the first command of a login. Returns the count. */
 int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
 			const char *argv[RLK_GREETING_MAX]);

@@ -4,7 +4,7 @@ import types
 
 import pytest
 
-from connections import PERSISTENT, assert_works, refusal, write
+from connections import PERSISTENT, assert_works, invalid, refusal, write
 from groups import TAGS, Cluster, SentinelGroup, is_master
 from processes import PATIENCE_S, until
 from program import fails
@@ -49,6 +49,14 @@ def test_a_lock_on_a_group_excludes_other_clients(program, start, group):
     waiting = rival.start_acquire("job", fence=True, wait=20000)
     lock.release()
     assert waiting.result().fence > fence
+
+
+def test_a_group_in_several_pieces_is_refused(program):
+    first, second = "valkey+sentinel://127.0.0.1:1", "127.0.0.1:2/main"
+    assert "split at a comma" in invalid(program.open, [first, second])
+    assert "in one URL" in invalid(program.open, [first])
+    assert "three addresses each" in invalid(
+        program.open, [f"{first}/main", f"redis+sentinel://{second}"])
 
 
 def test_the_environment_may_name_a_group(start, group):

@@ -113,6 +113,16 @@ def test_the_largest_group_works_and_a_larger_one_is_refused(new_sentinels):
 def test_sentinels_before_redis_6_2_are_refused(mock):
     url = mock("sentinel", b"+OK\r\n-ERR Unknown sentinel subcommand 'myid'\r\n")
     assert "Redis 6.2 or later" in refusal(url)
+    url = mock("sentinel", b"-ERR wrong number of arguments for 'auth' command\r\n")
+    assert "Redis 6.2 or later" in refusal(url + "&sentinel_username=app")
+
+
+def test_witnesses_without_a_password_ignore_one(new_sentinels, new_cluster):
+    sentinels, cluster = new_sentinels(), new_cluster()
+    sentinels.vote_at_once()
+    cluster.vote_at_once()
+    assert run(sentinels.url(sentinel_password=SECRET)).code == 0
+    assert run(cluster.url(login=f":{SECRET}")).code == 0
 
 
 def test_a_master_that_is_ahead_of_its_cluster_is_named_as_the_cause(mock):

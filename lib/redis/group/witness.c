@@ -4,7 +4,11 @@
  *   Cluster    CLUSTER NODES
  *
  * core/group/group.c decides when to ask and when to give up. Within one question, this file tries
- * the addresses of a name in turn, and replaces a kept connection that turns out to be closed.
+ * both hosts of a member and the addresses of a name in turn, and replaces a kept connection that
+ * turns out to be closed.
+ *
+ * A name in the URL may also lead to servers that have not joined the group. So an answer from
+ * there that names no master is held back, and reaches the core only if no address does better.
  *
  * As in connect.c, the callbacks of a context that we have closed find NULL in ac->data. */
 #include "witness.h"
@@ -21,8 +25,15 @@
 
 /* A firewall may have forgotten a connection that was unused for longer than between two polls. */
 #define STALE_US (2 * (uint64_t)RLK_GROUP_IDLE_POLL_US)
-/* While a name has further addresses, one gets this fraction of the connect timeout. */
+/* While there are further addresses, one gets this fraction of the connect timeout. */
 #define PATIENCE_PART 4
+#define REDIALS_MAX 2
+
+struct rlk_held_answer {
+	struct rlk_testimony said;
+	unsigned count;
+	struct rlk_member others[];
+};
 
 enum question { AUTH, MYID, MASTER, ADDRESS, SENTINELS, NODES };
 
@@ -50,7 +61,7 @@ static struct rlk_target target_of(const struct rlk_witness_link *link)
 	return (struct rlk_target){
 		.all = link->group->all,
 		.url = url,
-		.host = link->core.member.address.host,
+		.host = link->host,
 		.ip = link->ips[link->ip],
 		.port = link->core.member.address.port,
 		.greeted = link->greeted,
@@ -61,19 +72,45 @@ static struct rlk_target target_of(const struct rlk_witness_link *link)
 
 /* ---- The end of a connection ----------------------------------------------------------------- */
 
-static void retry_at(struct rlk_witness_link *link, uint64_t at_us)
+static uint64_t patience_us(const struct rlk_witness_link *link)
 {
-	rlk_timer_set(&link->group->all->cluster->timers, &link->retry, at_us);
+	return rlk_us(link->group->all->cluster->config.connect_timeout_ms) / PATIENCE_PART;
+}
+
+/* A held answer must reach the core before the question times out. */
+static uint64_t search_until_us(const struct rlk_witness_link *link)
+{
+	return link->held != NULL ? rlk_until(link->core.deadline_us, patience_us(link))
+				  : RLK_NEVER;
+}
+
+static void schedule(struct rlk_witness_link *link, enum rlk_witness_step step, uint64_t at_us)
+{
+	uint64_t latest_us = search_until_us(link);
+
+	link->step = step;
+	rlk_timer_set(&link->group->all->cluster->timers, &link->retry,
+		      at_us < latest_us ? at_us : latest_us);
+}
+
+static void end_search(struct rlk_witness_link *link)
+{
+	const struct rlk_links *all = link->group->all;
+
+	rlk_timer_stop(&all->cluster->timers, &link->retry);
+	if (link->held != NULL) {
+		all->allocator->free(link->held, all->allocator->data);
+		link->held = NULL;
+	}
 }
 
 static void close_connection(struct rlk_witness_link *link)
 {
 	redisAsyncContext *ac = link->ac;
 
-	retry_at(link, RLK_NEVER);
 	rlk_credentials_drop(&link->credentials);
 	link->ac = NULL;
-	link->greeted = false;
+	link->greeted = link->resolving = false;
 	link->answered_us = 0;
 	if (ac != NULL) {
 		ac->data = NULL;
@@ -83,10 +120,51 @@ static void close_connection(struct rlk_witness_link *link)
 
 static void fail(struct rlk_witness_link *link, const struct rlk_node_error *why)
 {
-	retry_at(link, RLK_NEVER);
+	end_search(link);
 	if (link->core.busy) {
 		rlk_group_failed(&link->group->core, &link->core, why);
 	}
+}
+
+/* No address has given a useful answer. */
+static void give_up(struct rlk_witness_link *link)
+{
+	const struct rlk_held_answer *held = link->held;
+
+	if (held == NULL) {
+		fail(link, &link->error);
+		return;
+	}
+	link->moves_on = true;
+	rlk_group_answered(&link->group->core, &link->core, &held->said, held->others, held->count);
+	end_search(link);
+}
+
+static void note_error(struct rlk_witness_link *link, const struct rlk_node_error *why)
+{
+	int rank = rlk_dial_error_rank(why, link->greeted);
+
+	if (rank > link->error_rank) {
+		link->error_rank = rank;
+		link->error = *why;
+	}
+}
+
+/* Repeats the question on a new connection. After a kept one, the name is looked up again. */
+static void reconnect(struct rlk_witness_link *link, enum rlk_witness_step step)
+{
+	if (link->answered_us != 0) {
+		link->moves_on = step == RLK_WITNESS_NEXT_ADDRESS;
+		step = RLK_WITNESS_START_OVER;
+	}
+	close_connection(link);
+	schedule(link, step, 0);
+}
+
+static void fail_address(struct rlk_witness_link *link, const struct rlk_node_error *why)
+{
+	note_error(link, why);
+	reconnect(link, RLK_WITNESS_NEXT_ADDRESS);
 }
 
 static void fail_with(struct rlk_witness_link *link, enum redlock_node_error code, const char *text)
@@ -94,24 +172,17 @@ static void fail_with(struct rlk_witness_link *link, enum redlock_node_error cod
 	struct rlk_node_error why;
 
 	rlk_node_error_set(&why, code, "%s", text);
-	fail(link, &why);
+	fail_address(link, &why);
 }
 
-static void fail_address(struct rlk_witness_link *link, const struct rlk_node_error *why)
+/* The server is not ready. Behind a load balancer, the same address may lead to another one. A
+ * running client gets there with its next questions, but a command may have only the first. */
+static void pass_over(struct rlk_witness_link *link)
 {
-	if (link->untried > 0) {
-		retry_at(link, 0);
-	} else {
-		fail(link, why);
-	}
-}
+	bool again = link->core.listed && link->ip_count == 1 && link->redials < REDIALS_MAX;
 
-/* Repeats the question on a new connection. */
-static void start_over(struct rlk_witness_link *link)
-{
-	close_connection(link);
-	link->untried = 0;
-	retry_at(link, 0);
+	link->redials += again;
+	reconnect(link, again ? RLK_WITNESS_SAME_ADDRESS : RLK_WITNESS_NEXT_ADDRESS);
 }
 
 /* ---- Replies --------------------------------------------------------------------------------- */
@@ -128,7 +199,9 @@ static const char *find_mistake(const struct rlk_witness_link *link, const char 
 	if (rlk_reply_says(error, "No such master")) {
 		return RLK_PHRASE_NOT_WITNESS "Sentinel for a master of that name";
 	}
-	if (rlk_reply_says(error, "Unknown sentinel subcommand")) {
+	/* An older Sentinel has neither MYID nor users. */
+	if (rlk_reply_says(error, "Unknown sentinel subcommand") ||
+	    rlk_reply_says(error, "wrong number of arguments")) {
 		return RLK_PHRASE_NOT_WITNESS "Sentinel of Redis 6.2 or later";
 	}
 	return rlk_reply_says(error, "unknown command") ? RLK_PHRASE_NOT_WITNESS "Sentinel" : NULL;
@@ -147,13 +220,16 @@ static void refused(struct rlk_witness_link *link, enum question question, const
 	bool is_denied = rlk_reply_denied(reply->str) == RLK_DENIED_COMMAND;
 	struct rlk_node_error why, quoted;
 
+	if (question == AUTH && rlk_reply_code(reply->str) == REDLOCK_NODE_ERROR_EXTRA_PASSWORD) {
+		return; /* It answers without one. */
+	}
 	rlk_server_error_quote(&quoted, reply->str, target.secrets);
 	rlk_credentials_explain(&link->credentials, &quoted);
 	if (is_sentinel(link) && !link->wants_password &&
 	    link->group->url.sentinel_password[0] == '\0' &&
 	    (is_denied || quoted.code == REDLOCK_NODE_ERROR_NOAUTH)) {
 		link->wants_password = true;
-		start_over(link);
+		reconnect(link, RLK_WITNESS_SAME_ADDRESS);
 		return;
 	}
 	link->wants_password = false;
@@ -171,21 +247,86 @@ static void refused(struct rlk_witness_link *link, enum question question, const
 	} else {
 		why = quoted;
 	}
-	fail(link, &why);
+	note_error(link, &why);
+	if (rlk_server_error_is_temporary(reply->str)) {
+		pass_over(link);
+	} else {
+		reconnect(link, RLK_WITNESS_NEXT_ADDRESS);
+	}
 }
 
 /* A loopback address from another machine would lead each client to a server of its own. */
-static bool is_misleading(const struct rlk_witness_link *link, const struct rlk_address *address)
+static bool is_misleading(const struct rlk_witness_link *link, const char *host)
 {
-	return rlk_host_is_local(address->host) && !rlk_host_is_local(link->ips[link->ip]);
+	return rlk_host_is_local(host) && !rlk_host_is_local(link->ips[link->ip]);
+}
+
+/* Returns false if @member has no host left. */
+static bool drop_misleading(const struct rlk_witness_link *link, struct rlk_member *member)
+{
+	if (is_misleading(link, member->other_host)) {
+		member->other_host[0] = '\0';
+	}
+	if (is_misleading(link, member->address.host) && member->other_host[0] != '\0') {
+		memcpy(member->address.host, member->other_host, sizeof member->other_host);
+		member->other_host[0] = '\0';
+	}
+	return !is_misleading(link, member->address.host);
+}
+
+/* Only at a host in the URL may any server answer. */
+static bool is_another_server(const struct rlk_witness_link *link)
+{
+	const char *id = link->core.member.id;
+
+	return (!link->core.listed || link->is_other_host) && id[0] != '\0' &&
+	       strcmp(id, link->said.id) != 0;
+}
+
+static bool names_a_master(const struct rlk_witness_link *link)
+{
+	unsigned i;
+
+	for (i = 0; i < RLK_VOTERS_MAX; i++) {
+		if (link->group->core.voters[i] != NULL &&
+		    link->said.masters[i].server.address.port != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Keeps the answer that knows most servers. Returns false without memory. */
+static bool hold(struct rlk_witness_link *link, const struct rlk_members *others)
+{
+	const struct redlock_allocator *allocator = link->group->all->allocator;
+	size_t size = others->count * sizeof *others->at;
+
+	if (link->held != NULL && link->held->said.total > link->said.total) {
+		return true;
+	}
+	end_search(link);
+	link->held = allocator->calloc(1, sizeof *link->held + size, allocator->data);
+	if (link->held == NULL) {
+		return false;
+	}
+	link->held->said = link->said;
+	link->held->count = others->count;
+	memcpy(link->held->others, others->at, size);
+	return true;
 }
 
 static void finish(struct rlk_witness_link *link, struct rlk_members *others)
 {
 	unsigned i;
 
+	if (is_another_server(link)) {
+		fail_with(link, REDLOCK_NODE_ERROR_OTHER,
+			  "a server with another ID answers at this address");
+		return;
+	}
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
-		if (is_misleading(link, &link->said.masters[i].server.address)) {
+		if (!drop_misleading(link, &link->said.masters[i].server)) {
 			fail_with(link, REDLOCK_NODE_ERROR_OTHER,
 				  "announces the master at a loopback address, which other "
 				  "machines cannot reach");
@@ -193,10 +334,15 @@ static void finish(struct rlk_witness_link *link, struct rlk_members *others)
 		}
 	}
 	for (i = 0; i < others->count; i++) {
-		if (is_misleading(link, &others->at[i].address)) {
+		if (!drop_misleading(link, &others->at[i])) {
 			others->at[i].address.port = 0;
 		}
 	}
+	if (link->core.listed && !names_a_master(link) && hold(link, others)) {
+		pass_over(link);
+		return;
+	}
+	end_search(link);
 	rlk_credentials_drop(&link->credentials);
 	link->answered_us = link->core.asked_us;
 	rlk_group_answered(&link->group->core, &link->core, &link->said, others->at, others->count);
@@ -261,6 +407,8 @@ static void on_long_reply(redisAsyncContext *ac, void *reply, void *data)
 static void send_command(struct rlk_witness_link *link, enum question question, int argc,
 			 const char *const *argv)
 {
+	static const struct rlk_node_error unsent = {REDLOCK_NODE_ERROR_OTHER,
+						     "cannot send: out of memory, or closing"};
 	redisCallbackFn *cb = question == NODES ? on_long_reply : on_reply;
 	struct rlk_wire *wire = &link->group->all->wire;
 	void *data = (void *)&commands[question];
@@ -274,7 +422,7 @@ static void send_command(struct rlk_witness_link *link, enum question question, 
 		sent = !wire->failed && rlk_io_command(link->ac, cb, data, wire->bytes, wire->len);
 	}
 	if (!sent) {
-		fail_with(link, REDLOCK_NODE_ERROR_OTHER, "cannot send: out of memory, or closing");
+		fail(link, &unsent);
 	}
 }
 
@@ -320,7 +468,8 @@ static void on_ready(redisAsyncContext *ac)
 {
 	struct rlk_witness_link *link = ac->data;
 	struct rlk_node_error why;
-	const char *user;
+	const char *argv[RLK_GREETING_MAX];
+	int argc;
 
 	if (link == NULL || !link->core.busy) {
 		return;
@@ -329,11 +478,9 @@ static void on_ready(redisAsyncContext *ac)
 		fail(link, &why);
 		return;
 	}
-	if (link->credentials.password[0] != '\0') {
-		user = link->credentials.user[0] != '\0' ? link->credentials.user : "default";
-		send_command(
-			link, AUTH, 3,
-			(const char *[]){commands[AUTH].word, user, link->credentials.password});
+	argc = rlk_dial_auth_args(&link->credentials, argv);
+	if (argc > 0) {
+		send_command(link, AUTH, argc, argv);
 	}
 	send_questions(link);
 }
@@ -349,7 +496,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 		return;
 	}
 	if (rlk_dial_done(target_of(link), ac, status, &link->tls, &why)) {
-		retry_at(link, RLK_NEVER);
+		schedule(link, RLK_WITNESS_TIME_OUT, RLK_NEVER);
 	} else if (status == REDIS_OK) {
 		fail(link, &why);
 	} else {
@@ -371,17 +518,35 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	if (!link->core.busy) {
 		close_connection(link);
 	} else if (link->answered_us != 0) {
-		start_over(link);
+		reconnect(link, RLK_WITNESS_SAME_ADDRESS);
 	} else {
 		rlk_dial_lost(target_of(link), ac, &link->tls, false, &why);
 		fail_address(link, &why);
 	}
 }
 
+static void start_waiting(struct rlk_witness_link *link)
+{
+	bool is_last = link->untried == 0 && link->turn == link->turns;
+
+	schedule(link, RLK_WITNESS_TIME_OUT,
+		 is_last ? RLK_NEVER : rlk_now(link->group->all->cluster) + patience_us(link));
+}
+
+static void note_silence(struct rlk_witness_link *link)
+{
+	struct rlk_node_error why = {REDLOCK_NODE_ERROR_RESOLVE,
+				     RLK_PHRASE_RESOLVE " the name: no answer from DNS yet"};
+
+	if (!link->resolving) {
+		rlk_dial_silence(link->ac, &link->tls, &why);
+	}
+	note_error(link, &why);
+}
+
 static void dial(struct rlk_witness_link *link)
 {
 	static const struct rlk_io_use use = {.ready = on_ready, .lists = on_long_reply};
-	struct rlk_cluster *cluster = link->group->all->cluster;
 	struct rlk_node_error why;
 
 	link->ac = rlk_dial(target_of(link), &use, &link->tls, &why);
@@ -392,25 +557,31 @@ static void dial(struct rlk_witness_link *link)
 	link->ac->data = link;
 	redisAsyncSetDisconnectCallback(link->ac, on_disconnect);
 	redisAsyncSetConnectCallback(link->ac, on_connect);
-	if (link->untried > 0) {
-		retry_at(link, rlk_now(cluster) +
-				       rlk_us(cluster->config.connect_timeout_ms) / PATIENCE_PART);
-	}
+	start_waiting(link);
 }
 
-/* Begins with the address that worked last. @dns_error: why there is none. */
-static void dial_known(struct rlk_witness_link *link, const char *dns_error)
+/* Begins with the address that was used last, or with the one after it. DNS may have changed
+ * their order. */
+static void dial_found(struct rlk_witness_link *link, const struct rlk_found *found)
 {
 	struct rlk_node_error why;
+	unsigned last = 0;
 
-	if (link->ip_count == 0) {
+	link->resolving = false;
+	if (found->count == 0) {
 		rlk_node_error_set(&why, REDLOCK_NODE_ERROR_RESOLVE,
-				   RLK_PHRASE_RESOLVE " the name: %s", dns_error);
-		fail(link, &why);
+				   RLK_PHRASE_RESOLVE " the name: %s", found->why);
+		fail_address(link, &why);
 		return;
 	}
-	link->ip %= link->ip_count;
-	link->untried = link->ip_count - 1;
+	while (last < found->count && strcmp(found->addresses[last], link->ips[link->ip]) != 0) {
+		last++;
+	}
+	memcpy(link->ips, found->addresses, sizeof link->ips);
+	link->ip_count = found->count;
+	link->ip = last < found->count ? (last + link->moves_on) % found->count : 0;
+	link->moves_on = false;
+	link->untried = found->count - 1;
 	dial(link);
 }
 
@@ -419,34 +590,70 @@ void rlk_witness_resolved(struct rlk_witness_link *link)
 	const struct rlk_found *found =
 		link->lookup != NULL ? rlk_lookup_found(link->lookup) : NULL;
 
-	if (found == NULL || !link->core.busy) {
-		return;
+	if (found != NULL && link->resolving) {
+		dial_found(link, found);
+		rlk_witness_forget(&link->core);
+	} else if (found != NULL && link->answered_us != 0) {
+		rlk_witness_forget(&link->core); /* It would be stale by the next connection. */
 	}
-	memcpy(link->ips, found->addresses, sizeof link->ips);
-	link->ip_count = found->count;
-	dial_known(link, found->why);
-	rlk_witness_forget(&link->core);
 }
 
-/* A look-up that outlasts its question serves the next one, so that there is never more than one.
- */
-static void open_connection(struct rlk_witness_link *link)
+/* A look-up that outlasts its turn serves the next one. Returns 0, or an errno value. */
+static int look_up(struct rlk_witness_link *link)
 {
-	const char *host = link->core.member.address.host;
+	if (link->lookup != NULL && strcmp(link->looked_up, link->host) == 0) {
+		return 0;
+	}
+	rlk_witness_forget(&link->core);
+	memcpy(link->looked_up, link->host, sizeof link->host);
+	return rlk_links_look_up(link->group->all, &link->lookup, link->host);
+}
+
+static void try_host(struct rlk_witness_link *link, bool other)
+{
+	const struct rlk_member *member = &link->core.member;
+	struct rlk_found found = {0};
 	int error;
 
-	if (rlk_is_address(host)) {
-		snprintf(link->ips[0], RLK_ADDRESS_MAX, "%.*s", RLK_ADDRESS_MAX - 1, host);
-		link->ip_count = 1;
-		dial_known(link, "");
+	link->turn++;
+	link->untried = 0;
+	link->is_other_host = other && member->other_host[0] != '\0';
+	memcpy(link->host, link->is_other_host ? member->other_host : member->address.host,
+	       sizeof link->host);
+	if (rlk_is_address(link->host)) {
+		snprintf(found.addresses[found.count++], RLK_ADDRESS_MAX, "%.*s",
+			 RLK_ADDRESS_MAX - 1, link->host);
+		dial_found(link, &found);
 		return;
 	}
-	link->ip_count = 0;
-	error = link->lookup == NULL ? rlk_links_look_up(link->group->all, &link->lookup, host) : 0;
+	error = look_up(link);
 	if (error != 0) {
-		dial_known(link, strerror(error));
+		snprintf(found.why, sizeof found.why, "%s", strerror(error));
+		dial_found(link, &found);
+		return;
+	}
+	link->resolving = true;
+	start_waiting(link);
+	rlk_witness_resolved(link);
+}
+
+static void start_search(struct rlk_witness_link *link)
+{
+	link->turn = 0;
+	link->turns = link->core.member.other_host[0] != '\0' ? 2 : 1;
+	try_host(link, link->moves_on && !link->is_other_host);
+}
+
+static void try_next(struct rlk_witness_link *link)
+{
+	if (link->untried > 0) {
+		link->untried--;
+		link->ip = (link->ip + 1) % link->ip_count;
+		dial(link);
+	} else if (link->turn < link->turns) {
+		try_host(link, !link->is_other_host);
 	} else {
-		rlk_witness_resolved(link);
+		give_up(link);
 	}
 }
 
@@ -454,15 +661,23 @@ static void on_retry(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_witness_link *link = RLK_CONTAINER_OF(timer, struct rlk_witness_link, retry);
 
-	(void)now_us;
-	close_connection(link);
-	if (link->untried == 0) {
-		open_connection(link);
-		return;
+	if (link->step == RLK_WITNESS_TIME_OUT) {
+		note_silence(link);
+		if (link->turn == 1 && link->turns == 2) {
+			link->turns++; /* The first host may only be slow, and the second useless.
+					*/
+		}
 	}
-	link->untried--;
-	link->ip = (link->ip + 1) % link->ip_count;
-	dial(link);
+	close_connection(link);
+	if (now_us >= search_until_us(link)) {
+		give_up(link);
+	} else if (link->step == RLK_WITNESS_START_OVER) {
+		start_search(link);
+	} else if (link->step == RLK_WITNESS_SAME_ADDRESS) {
+		dial(link);
+	} else {
+		try_next(link);
+	}
 }
 
 /* ---- The core's ports ------------------------------------------------------------------------ */
@@ -473,11 +688,14 @@ void rlk_witness_ask(struct rlk_group *group, struct rlk_witness *witness)
 
 	link->group = (struct rlk_group_link *)group;
 	link->retry.fire = on_retry;
-	if (link->ac != NULL && witness->asked_us < link->answered_us + STALE_US) {
+	link->error_rank = -1;
+	link->moves_on |= witness->stranger;
+	if (link->ac != NULL && !link->moves_on &&
+	    witness->asked_us < link->answered_us + STALE_US) {
 		send_questions(link);
 	} else {
 		close_connection(link);
-		open_connection(link);
+		start_search(link);
 	}
 }
 
@@ -486,13 +704,12 @@ void rlk_witness_hang_up(struct rlk_group *group, struct rlk_witness *witness)
 	struct rlk_witness_link *link = rlk_witness_link_of(witness);
 
 	(void)group;
-	if (witness->busy && link->lookup != NULL) {
-		rlk_node_error_set(&witness->error, REDLOCK_NODE_ERROR_RESOLVE,
-				   RLK_PHRASE_RESOLVE " the name: no answer from DNS yet");
-	} else if (witness->busy && !link->greeted) {
-		rlk_dial_silence(link->ac, &link->tls, &witness->error);
-		link->ip = (link->ip + 1) % RLK_ADDRESSES_MAX;
+	if (witness->busy && !link->greeted) {
+		note_silence(link);
+		witness->error = link->error;
+		link->moves_on = true;
 	}
+	end_search(link);
 	close_connection(link);
 }
 

@@ -18,14 +18,34 @@ struct rlk_group_link {
 	struct rlk_members others; /* Of the reply that is being read. */
 };
 
+/* What the timer of a question does. */
+enum rlk_witness_step {
+	RLK_WITNESS_START_OVER,
+	RLK_WITNESS_SAME_ADDRESS,
+	RLK_WITNESS_NEXT_ADDRESS,
+	RLK_WITNESS_TIME_OUT /* And go on to the next address. */
+};
+
 struct rlk_witness_link {
 	struct rlk_witness core;
 	struct rlk_group_link *group;
+	char host[RLK_HOST_MAX]; /* The one in use. */
+	bool is_other_host;
+	unsigned turn, turns; /* In one question, the member's two hosts take turns. */
 	struct rlk_lookup *lookup;
+	char looked_up[RLK_HOST_MAX];
+	bool resolving; /* The question waits for that look-up. */
 	char ips[RLK_ADDRESSES_MAX][RLK_ADDRESS_MAX];
 	unsigned ip_count, ip; /* The one in use. */
 	unsigned untried;      /* How many of the others this question may still try. */
+	bool moves_on;	       /* The next connection is to begin with another address. */
+	unsigned redials;      /* See pass_over(). */
 	struct rlk_timer retry;
+	enum rlk_witness_step step;
+	/* The outcome of the question if no other address does better. */
+	struct rlk_held_answer *held;
+	struct rlk_node_error error;
+	int error_rank;
 	redisAsyncContext *ac;
 	struct rlk_tls_peer tls;
 	struct redlock_credentials credentials; /* Until its first answer. */
