@@ -144,11 +144,12 @@ def test_servers_that_are_not_ready_are_passed_over(new_cluster, listen, spare):
     assert_locks(through_name(listen, *handlers))
 
 
-def test_a_connection_to_another_cluster_is_not_kept(new_cluster, listen):
+@pytest.mark.parametrize("order", ["{0},{1}", "{1},{0}"])
+def test_a_connection_to_another_cluster_is_not_kept(new_cluster, listen, order):
     cluster, other = new_cluster(), new_cluster(1)
     cluster.vote_at_once()
     port = listen(forward(other.master().port), forward(cluster.master().port))
-    url = f"{cluster.url(cluster.servers[1:2])},127.0.0.1:{port}"
+    url = "redis+cluster://" + order.format(cluster.servers[1].address, f"127.0.0.1:{port}")
     assert_locks(start("run", url, "-w 15s job true").wait())
 
 

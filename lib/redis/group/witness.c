@@ -682,6 +682,12 @@ static void on_retry(struct rlk_timer *timer, uint64_t now_us)
 
 /* ---- The core's ports ------------------------------------------------------------------------ */
 
+/* Until a new client has chosen its group, any address in the URL may be the wrong one. */
+static bool may_be_stranger(const struct rlk_witnesses *all, const struct rlk_witness *witness)
+{
+	return witness->stranger || (witness->listed && all->disputed && !all->settled);
+}
+
 void rlk_witness_ask(struct rlk_group *group, struct rlk_witness *witness)
 {
 	struct rlk_witness_link *link = rlk_witness_link_of(witness);
@@ -689,7 +695,7 @@ void rlk_witness_ask(struct rlk_group *group, struct rlk_witness *witness)
 	link->group = (struct rlk_group_link *)group;
 	link->retry.fire = on_retry;
 	link->error_rank = -1;
-	link->moves_on |= witness->stranger;
+	link->moves_on |= may_be_stranger(&group->witnesses, witness);
 	if (link->ac != NULL && !link->moves_on &&
 	    witness->asked_us < link->answered_us + STALE_US) {
 		send_questions(link);
