@@ -71,7 +71,8 @@ def test_a_client_that_returns_to_a_master_begins_a_term_for_all(group, client):
 def test_a_holder_leaves_a_master_whose_address_has_passed_to_another(new_sentinels):
     group = new_sentinels(replicas=0)
     group.vote_at_once()
-    old, spare, commands = group.master(), group.launch(Server, None), Commands(group.url(), 4)
+    old, spare = group.master(), group.launch(Server, None)
+    commands = Commands(group.url(), TRUST_S)  # Too short to be carried over.
     alice = commands.worker("alice").wait_for_lock()
     spare.end()
     with old.connect() as connection:

@@ -63,7 +63,8 @@ class Lab:
         options = f"--as-it-is --stop --jobs 1 --seeds {schedules} --seed {self.seed}".split()
         kind = {"CALM": ["--calm"], "GROUP": ["--groups"]}.get(name.partition("_")[0], [])
         text = run(room / CHAOS, *options, *kind)
-        if text is None:
+        # A run also fails if a mutant keeps some kind of event from happening.
+        if text is None or "\n0 violations" in text:
             return None, "nothing"
         violation = re.search(r"VIOLATION in seed (\d+) at .*? ms: (.*)", text)
         if violation is None:
