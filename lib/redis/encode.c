@@ -150,6 +150,7 @@ static const char *rlk_wire_helper(const struct rlk_command *command, enum rlk_s
 #define HEAD_MAX (1 + 20 + 2)
 /* The owner token of a trial. */
 #define TRIAL "redlock:trial"
+#define TRIAL_SUFFIX ":trial"
 
 /* The decimal digits of @n, without NUL; returns how many. Each command has a dozen numbers in it,
  * and printf() would be most of the work of a cycle. */
@@ -437,27 +438,44 @@ static void encode_several(struct rlk_wire *wire, const struct rlk_command *comm
 	put_all(wire, &args);
 }
 
+/* Does a hash tag precede the name in this key, so that all locks share its slot? */
+static bool shares_slot(const char *incarnation_key)
+{
+	const char *tag_end = strchr(incarnation_key, '}');
+
+	return tag_end != NULL && strstr(tag_end, "redlock:incarnation") != NULL;
+}
+
 /* A trial acquire on the incarnation key, which exists: the server says whether it would set a key,
  * and sets none. If the incarnation was deleted since the log-in, this value takes its place for a
- * millisecond. A client that logs in then reads no incarnation in it, as if there were none. */
+ * millisecond. A client that logs in then reads no incarnation in it, as if there were none.
+ *
+ * However, a slot that is being migrated still serves the keys that exist, and refuses only new
+ * ones. So with a hash tag, the trial names a key that never exists. */
 static void encode_trial(struct rlk_wire *wire, enum rlk_script_id id, bool by_digest,
 			 const struct rlk_wire_node *node)
 {
 	const char *key = node->incarnation_key;
-	struct args args = {0};
+	bool names_new_key = shares_slot(key);
+	struct args args = {.suffix = TRIAL_SUFFIX};
 
 	if (id == RLK_SCRIPTS) {
 		add_text(&args, "SET");
+		args.helper_at = names_new_key ? args.n : 0;
 		add_text(&args, key);
 		add_text(&args, TRIAL);
-		add_text(&args, "NX");
+		add_text(&args, names_new_key ? "XX" : "NX");
 		add_text(&args, "PX");
 		add_text(&args, "1");
 	} else {
 		add_script(&args, id, by_digest);
-		add_text(&args, "2");
+		add_number(&args, 2U + names_new_key);
 		add_text(&args, key);
 		add_text(&args, key);
+		if (names_new_key) {
+			args.helper_at = args.n;
+			add_text(&args, key);
+		}
 		add_text(&args, TRIAL);
 		add_text(&args, "1");
 		add_text(&args, node->incarnation);

@@ -194,6 +194,17 @@ TEST(a_trial_is_an_acquire_of_the_incarnation)
 	expect_words(wanted);
 }
 
+TEST(a_trial_in_the_slot_of_all_locks_names_a_key_that_does_not_exist)
+{
+	prepare(RLK_OP_TRY, 0);
+	node.incarnation_key = "{a}redlock:incarnation";
+	rlk_encode(&wire, &command, &node);
+	expect_words("SET {a}redlock:incarnation:trial redlock:trial XX PX 1");
+	node.incarnation_key = "{redlock:incarnation}";
+	rlk_encode(&wire, &command, &node);
+	expect_words("SET {redlock:incarnation} redlock:trial NX PX 1");
+}
+
 TEST(bytes_that_serve_the_next_node_are_made_anew_for_any_other_command)
 {
 	struct rlk_asker askers[2] = {0};
