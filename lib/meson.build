@@ -9,6 +9,7 @@ redlock_blocking_sources = files(
 )
 # Also compiled into the redlock command.
 redlock_text_sources = files(
+  'text/append.c',
   'text/duration.c', 'text/escape.c', 'text/file.c', 'text/next_step.c', 'text/node_list.c',
   'text/group_url.c', 'text/node_list_scan.c', 'text/option_table.c', 'text/percent.c',
 )
@@ -40,7 +41,7 @@ redlock_sources = redlock_text_sources + files(
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
   'core/group/group.c', 'core/group/overlap.c', 'core/group/stand_in.c', 'core/group/term.c',
   'core/group/strangers.c', 'core/group/succession.c', 'core/group/witnesses.c',
-  'text/append.c', 'text/idna.c', 'text/status.c',
+  'text/idna.c', 'text/status.c',
 )
 # The native platform. wasm/ takes its place in the WebAssembly module: see wasm/build.sh.
 redlock_system_sources = files(

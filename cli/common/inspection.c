@@ -79,7 +79,9 @@ static void copy_group(struct inspection_group *group, const struct redlock_grou
 		.total = from->total,
 		.quorum = from->quorum,
 		.agree = from->agree,
+		.down = from->down,
 	};
+	out_escape_string(group->down_ids, sizeof group->down_ids, from->down_ids);
 	out_escape_string(group->master, sizeof group->master, from->master);
 	for (size_t i = 0; i < from->witness_count; i++) {
 		group->answering += from->witnesses[i].error_code == REDLOCK_NODE_ERROR_NONE;

@@ -18,7 +18,8 @@ struct inspection_group {
 	char master[256];
 	bool has_replica;
 	size_t first_voter;
-	size_t total, quorum, agree;
+	size_t total, quorum, agree, down;
+	char down_ids[384];
 	size_t answering, connecting; /* Numbers of witnesses. */
 };
 

@@ -72,7 +72,7 @@ static void add_node(struct table *table, const struct inspection_node *node, bo
 	char trip[32] = "-";
 	char guard[32] = "-";
 	char left[32] = "";
-	char text[500];
+	char text[600];
 	const char *why = remark(node, text, sizeof text);
 	const char *owner = node->answered ? "free" : "?";
 	if (node->rtt_us > 0) {

@@ -63,7 +63,7 @@ void warnings_measure_clocks(struct clock_rates *clocks, const struct args *args
 
 struct warning {
 	const char *address; /* Of the node, in the inspection; "" if it is about all of them. */
-	char text[800];	     /* The problem, and what to do. */
+	char text[900];	     /* The problem, and what to do. */
 };
 
 struct warnings {

@@ -312,7 +312,7 @@ static void look_at_guard(struct warnings *warnings, const struct inspection_nod
 
 static void look_at_refusal(struct warnings *warnings, const struct inspection_node *node)
 {
-	char why[500];
+	char why[600];
 	if (node->state == REDLOCK_NODE_UP && node->guard_ms == 0 && !node->can_vote) {
 		out_node_error(why, sizeof why, node->error, node->error_code);
 		add(warnings, node->address, "is connected, but grants no lock: %s", why);
@@ -446,12 +446,13 @@ static void look_at_witnesses(struct warnings *warnings, const struct inspection
 	}
 	if (group->answering < group->total) {
 		size_t missing = group->total - group->answering;
+		char step[RLK_MISSING_STEP_MAX];
+		rlk_next_step_for_missing(step, group->kind == GROUP_SENTINEL, missing, group->down,
+					  group->down_ids);
 		add(warnings, node->address,
 		    "%zu of %zu %s %s not answer, and the group cannot vote with fewer than %zu: "
-		    "make them reachable or, if they are gone for good, run %s",
-		    missing, group->total, name, missing == 1 ? "does" : "do", group->quorum,
-		    group->kind == GROUP_SENTINEL ? "SENTINEL RESET on the others, one at a time"
-						  : "CLUSTER FORGET on all the others");
+		    "%s",
+		    missing, group->total, name, missing == 1 ? "does" : "do", group->quorum, step);
 	}
 	if (group->answering == group->quorum) {
 		add(warnings, node->address,
@@ -459,6 +460,21 @@ static void look_at_witnesses(struct warnings *warnings, const struct inspection
 		    "master is healthy%s",
 		    group->answering < group->total ? "further " : "",
 		    group->total < 3 ? "; run at least three servers" : "");
+	}
+}
+
+static void look_at_agreement(struct warnings *warnings, const struct inspection_node *node)
+{
+	const struct inspection_group *group = &node->group;
+	if (node->error_code == REDLOCK_NODE_ERROR_UNCONFIRMED && group->agree < group->quorum &&
+	    group->answering >= group->quorum) {
+		add(warnings, node->address,
+		    "enough %s answer, but they do not agree on a master: if no failover is under "
+		    "way, check that they can reach each other, and %s",
+		    group_witnesses_name(group),
+		    group->kind == GROUP_SENTINEL
+			    ? "that all monitor the master under the same address"
+			    : "run 'redis-cli --cluster check'");
 	}
 }
 
@@ -489,6 +505,7 @@ static void look_at_group(struct warnings *warnings, const struct inspection *in
 	if (node->group.first_voter == index) {
 		look_at_witnesses(warnings, node);
 	}
+	look_at_agreement(warnings, node);
 	look_at_shard(warnings, inspection, index);
 	if (inspection_is_connected(node) && !(node->unseen & REDLOCK_UNSEEN_PROCESS) &&
 	    !node->group.has_replica) {

@@ -138,6 +138,11 @@ struct redlock_group_status {
 	size_t witness_count;
 	/* An array with one element for each witness. */
 	const struct redlock_witness_status *witnesses;
+	/* The number of witnesses that do not answer, and that the group itself reports as down.
+	 * Any others that do not answer may be healthy, and must not be removed. */
+	size_t down;
+	/* The IDs of up to eight of those that are down, separated by spaces. */
+	const char *down_ids;
 };
 
 /* The result of redlock_inspect(). It is valid only until the callback returns. */

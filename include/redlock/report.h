@@ -213,10 +213,13 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_NOT_WITNESS,
 	/* The Sentinels require a password, or have rejected it. */
 	REDLOCK_NODE_ERROR_SENTINEL_AUTH,
-	/* The Cluster is down, or is moving the slot of the locks. */
+	/* The Cluster is down, or the slot of the locks is being moved or has no owner. */
 	REDLOCK_NODE_ERROR_SLOT,
 	/* The restart guard applies because the group is new, or has a new or restarted master. */
-	REDLOCK_NODE_ERROR_GUARD_TERM
+	REDLOCK_NODE_ERROR_GUARD_TERM,
+	/* A master or witness cannot be used at the address that its group announces. The error
+	 * text has that address and the cause, such as a refused connection. */
+	REDLOCK_NODE_ERROR_ANNOUNCED
 };
 
 /* The outcome of one operation. A report is valid only until the callback that receives it

@@ -5,6 +5,7 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
+#include "../redis/group/group_errors.h"
 #include "../redis/group/witness.h"
 
 struct witness_texts {
@@ -15,6 +16,7 @@ struct witness_texts {
 struct block {
 	struct redlock_group_status status;
 	char master[RLK_SHOWN_ADDRESS_MAX];
+	struct rlk_down down;
 	struct redlock_witness_status witnesses[RLK_WITNESSES_MAX];
 	struct witness_texts texts[];
 };
@@ -102,6 +104,7 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 	if (block == NULL) {
 		return NULL;
 	}
+	block->down = rlk_group_find_down(all);
 	block->status = (struct redlock_group_status){
 		.kind = link->url.group == RLK_URL_SENTINEL ? "sentinel" : "cluster",
 		.master = block->master,
@@ -111,6 +114,8 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 		.quorum = rlk_witnesses_needed(all),
 		.agree = tally.agree,
 		.witnesses = block->witnesses,
+		.down = block->down.count,
+		.down_ids = block->down.ids,
 	};
 	if (tally.trusted_until_us != 0) {
 		rlk_address_show(block->master, tally.master->server.address.host,

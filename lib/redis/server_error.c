@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "group/group_errors.h"
 #include "link.h"
 #include "phrases.h"
 
@@ -410,6 +411,7 @@ static void describe(struct rlk_link *link, struct rlk_node_error *out, const re
 		out->code = shard;
 	}
 	name_cluster_url(link, out->text + len, sizeof out->text - len, error, shard);
+	rlk_group_name_master(&link->url, out);
 }
 
 void rlk_server_error_of_script(struct rlk_link *link, struct rlk_node_error *out,

@@ -3,10 +3,12 @@
  * Options have the names of the settings file here, which all languages and the command share. */
 #include "next_step.h"
 
+#include "append.h"
+
+#define SEE_GROUPS "; see docs/sentinel-and-cluster.md"
 #define REACH_DIRECTLY "use a master whose INFO has a run_id, and that clients reach directly"
 #define USE_CLUSTER                                                                                \
-	"give all clients one redis+cluster:// URL in place of the Cluster's servers; see "        \
-	"docs/deployments.md"
+	"give all clients one redis+cluster:// URL in place of the Cluster's servers" SEE_GROUPS
 #define USE_MASTER "list its master instead, or use a redis+sentinel:// or redis+cluster:// URL"
 
 /* Recommend only the command, which runs once. An option would stay in the program, and skip the
@@ -62,9 +64,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_READONLY] = "it is a replica: " USE_MASTER,
 	[REDLOCK_NODE_ERROR_NOT_MASTER] =
 		"list a master that shares no data with other servers instead",
-	[REDLOCK_NODE_ERROR_SENTINEL] =
-		"list at least three Sentinels and the name of their master in one "
-		"redis+sentinel:// URL; see docs/deployments.md",
+	[REDLOCK_NODE_ERROR_SENTINEL] = "list the Sentinels and the name of their master in one "
+					"redis+sentinel:// URL" SEE_GROUPS,
 	[REDLOCK_NODE_ERROR_GARNET] = "use Redis or Valkey",
 	[REDLOCK_NODE_ERROR_DUPLICATE] =
 		"list each server once, either by itself or through its group",
@@ -97,8 +98,8 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_SHORT_TTL] =
 		"use a longer TTL, which gives the servers more time to answer",
 	[REDLOCK_NODE_ERROR_UNCONFIRMED] =
-		"find the missing Sentinels or Cluster servers with 'redlock status', and make "
-		"them reachable or remove those that are gone; see docs/deployments.md",
+		"if a failover is under way, wait for it; otherwise run 'redlock status', which "
+		"shows what each Sentinel or Cluster server answers, and what to do" SEE_GROUPS,
 	[REDLOCK_NODE_ERROR_GROUP_SIZE] =
 		"keep the locks on a smaller group, or on independent masters",
 	[REDLOCK_NODE_ERROR_NOT_WITNESS] =
@@ -107,12 +108,43 @@ static const char *const steps[] = {
 	[REDLOCK_NODE_ERROR_SENTINEL_AUTH] =
 		"put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, "
 		"and &sentinel_username=USER for an ACL user",
-	[REDLOCK_NODE_ERROR_SLOT] = "wait for the failover or the migration to finish, or run "
-				    "'redis-cli --cluster check'",
+	[REDLOCK_NODE_ERROR_SLOT] = "wait for the failover or the migration to finish; if none is "
+				    "under way, run 'redis-cli --cluster check'",
 	[REDLOCK_NODE_ERROR_GUARD_TERM] = WAIT_OR_ADMIT,
+	[REDLOCK_NODE_ERROR_ANNOUNCED] =
+		"if that server has failed, restart it or wait for the failover; otherwise make "
+		"the group announce an address that this client can reach and, with TLS, a TLS "
+		"port whose certificate covers the announced host (at an IP address, a host of the "
+		"URL is enough)" SEE_GROUPS "#announced-addresses",
 };
 
 const char *rlk_next_step(enum redlock_node_error code)
 {
 	return (unsigned)code < sizeof steps / sizeof steps[0] ? steps[code] : NULL;
+}
+
+/* NAT, a firewall or a certificate can hide healthy servers from one client. Removing those would
+ * damage the group for all its users, so only the group's own verdict justifies that advice. */
+void rlk_next_step_for_missing(char step[RLK_MISSING_STEP_MAX], bool is_sentinel, size_t missing,
+			       size_t down, const char *down_ids)
+{
+	step[0] = '\0';
+	if (missing > down) {
+		rlk_append(step, RLK_MISSING_STEP_MAX,
+			   "check that this client can connect and log in to the %zu that the "
+			   "group does not report as down%s",
+			   missing - down, down > 0 ? "; " : "");
+	}
+	if (down > 0) {
+		rlk_append(step, RLK_MISSING_STEP_MAX,
+			   "restart the %zu that the group reports as down or, if %s gone for good "
+			   "and not merely cut off, run %s%s",
+			   down, down == 1 ? "it is" : "they are",
+			   is_sentinel
+				   ? "SENTINEL RESET on the others, one at a time"
+				   : "CLUSTER FORGET on all the others, for each of these IDs: ",
+			   is_sentinel ? "" : down_ids);
+	}
+	rlk_append(step, RLK_MISSING_STEP_MAX, SEE_GROUPS "#%s",
+		   down > 0 ? "remove-dead-witnesses" : "announced-addresses");
 }

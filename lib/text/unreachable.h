@@ -19,6 +19,7 @@ static inline bool rlk_is_unreachable(enum redlock_node_error code)
 	case REDLOCK_NODE_ERROR_RESOLVE:
 	case REDLOCK_NODE_ERROR_CONNECTING:
 	case REDLOCK_NODE_ERROR_NO_ANSWER:
+	case REDLOCK_NODE_ERROR_ANNOUNCED:
 		return true;
 	default:
 		return false;

@@ -87,7 +87,7 @@ def test_a_holder_keeps_its_lock_while_cluster_servers_are_forgotten(new_cluster
     for left in (5, 4, 3):
         cluster.servers[left].end()
         watcher.expect(left, left + 1)
-        until(lambda: "CLUSTER FORGET" in holder.err)
+        until(lambda: "1 of 6 Cluster servers does not answer" in holder.err)
         forget(cluster, cluster.servers[left])
         watcher.expect(left, left)
         assert attempt(url).code == HELD

@@ -2,8 +2,8 @@
 
 import pytest
 
-from command import NO_QUORUM, redlock, start, status, warnings
-from groups import TAGS
+from command import NO_QUORUM, TAGGED, attempt, redlock, start, status, warnings
+from groups import TAGS, accepts, facts
 from processes import until
 from servers import INCARNATION
 
@@ -74,7 +74,7 @@ def test_the_error_of_an_unreachable_master_has_its_address(new_sentinels):
     group = new_sentinels(timeout_ms=60000)
     master = group.master()
     master.end()
-    cause = f"its master {master.address}: Connection refused"
+    cause = f"its master at the announced address {master.address}: Connection refused"
     assert cause in redlock("status", group.url()).out
     assert cause in redlock("run", group.url(), "-n job true").err
 
@@ -119,3 +119,74 @@ def test_it_warns_of_a_cluster_that_needs_all_its_servers(new_cluster):
     text = warnings(new_cluster(1, 1).url())
     assert "tolerates the loss of no witness" in text and "its master is newly confirmed" in text
     assert "cluster mode" not in text
+
+
+def open_slot(cluster, tag=TAGS[0]):
+    """Leaves the slot as an interrupted resharding does."""
+    source = cluster.master(tag)
+    target = next(server for server in cluster.servers if server is not source)
+    target.ask("CLUSTER", "SETSLOT", cluster.slot(tag), "IMPORTING", source.id)
+    source.ask("CLUSTER", "SETSLOT", cluster.slot(tag), "MIGRATING", target.id)
+
+
+def move_keys_only(cluster):
+    source = cluster.master()
+    open_slot(cluster)
+    target = next(server for server in cluster.servers if server is not source)
+    source.ask("MIGRATE", target.host, target.port, "", 0, 5000, "KEYS", *source.ask("KEYS", "*"))
+
+
+def drop_slot(cluster, tag=TAGS[0]):
+    def is_dropped(server):
+        accepts(server, "CLUSTER", "DELSLOTS", cluster.slot(tag))
+        return facts(server, "CLUSTER", "INFO")["cluster_state"] == "fail"
+
+    until(lambda: is_dropped(cluster.servers[0]))
+    until(lambda: all([is_dropped(server) for server in cluster.servers]))
+
+
+SLOT_FAULTS = {
+    "open": (open_slot, "ASK 2639"),
+    "keys moved": (move_keys_only, "ASK 2639"),
+    "unowned": (drop_slot, "slot 2639 has no owner"),
+    "another unowned": (lambda cluster: drop_slot(cluster, "b"), "CLUSTERDOWN"),
+}
+
+
+@pytest.mark.parametrize("name", SLOT_FAULTS)
+def test_it_fails_as_an_acquire_does_while_the_slot_is_unavailable(new_cluster, name):
+    fault, cause = SLOT_FAULTS[name]
+    cluster = new_cluster()
+    cluster.vote_at_once()
+    assert attempt(cluster.url()).code == 0
+    fault(cluster)
+    for result in (attempt(cluster.url()), redlock("status", cluster.url())):
+        text = result.out + result.err
+        assert result.code == NO_QUORUM and "--cluster check" in text
+        assert f"the slot of the locks is unavailable: {cause}" in text
+
+
+def test_it_sees_an_open_slot_with_any_url_and_options(new_cluster):
+    cluster = new_cluster()
+    cluster.vote_at_once()
+    url, master = cluster.url(), cluster.master()
+    forms = [(url, "-q"), (url, "job"), (url, TAGGED), (url, "--node-may-change")]
+    forms += [(master.url, TAGGED), (master.url, f"{TAGGED} --node-may-change")]
+    assert {redlock("status", *form).code for form in forms} == {0}
+    open_slot(cluster)
+    assert {redlock("status", *form).code for form in forms} == {NO_QUORUM}
+    master.ask("CLUSTER", "SETSLOT", cluster.slot(TAGS[0]), "STABLE")
+    assert {redlock("status", *form).code for form in forms} == {0}
+
+
+def test_three_voters_tolerate_one_open_slot_but_not_two(new_cluster):
+    cluster = new_cluster()
+    cluster.vote_at_once()
+    url = cluster.url(voters=3)
+    assert status(url)["voters"] == 3
+    for tag, voters, code in ((TAGS[1], 2, 0), (TAGS[2], 1, NO_QUORUM)):
+        open_slot(cluster, tag)
+        result = redlock("status", url)
+        assert result.code == attempt(url).code == code
+        assert f"{voters} of 3 nodes can vote" in result.out
+        assert f"ASK {cluster.slot(tag)}" in result.out

@@ -45,6 +45,8 @@ struct rlk_testimony {
 	unsigned total; /* The number of witnesses that it knows, including itself. */
 	unsigned down;	/* How many of those it considers to have failed. */
 	struct rlk_master masters[RLK_VOTERS_MAX];
+	/* The first of those that are down, for messages. Some have no address, and so no entry. */
+	char down_ids[8][RLK_WITNESS_ID_MAX];
 };
 
 /* What identifies a group: some of its witnesses, and the master of its first voter. */

@@ -4,9 +4,18 @@
 
 #include "../../core/group/group.h"
 #include "../url.h"
+#include "testimony.h"
 
-/* Add the master's address to @why if @url is a group whose master is unreachable. The node is
- * named after a witness, so the error would otherwise appear to be about that witness. */
+/* The witnesses that the group itself reports as down, and that do not answer this client. */
+struct rlk_down {
+	unsigned count;
+	char ids[RLK_DOWN_IDS_SIZE]; /* Of the first ones, separated by spaces. */
+};
+
+struct rlk_down rlk_group_find_down(const struct rlk_witnesses *all);
+
+/* If @url is a group and @why is about its master's address, add that address and change the code.
+ * The node is named after a witness, so the error would otherwise appear to be about the URL. */
 void rlk_group_name_master(const struct rlk_url *url, struct rlk_node_error *why);
 
 /* The core's ports. */

@@ -84,8 +84,13 @@ static void read_address(struct rlk_address *address, struct span host, struct s
 	}
 }
 
-static void add_other(struct rlk_members *others, const struct rlk_member *member)
+static void add_other(struct rlk_testimony *said, struct rlk_members *others,
+		      const struct rlk_member *member)
 {
+	if (member->down && said->down < RLK_DOWN_IDS_MAX) {
+		memcpy(said->down_ids[said->down], member->id, sizeof member->id);
+	}
+	said->down += member->down;
 	if (others->count < RLK_GROUP_MAX) {
 		others->at[others->count++] = *member;
 	}
@@ -161,10 +166,10 @@ bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
 		const redisReply *other = reply->element[i];
 
 		read_address(&member.address, field(other, "ip"), field(other, "port"));
+		member.down = has_flag(field(other, "flags"), "s_down");
 		if (copy(member.id, sizeof member.id, field(other, "runid"), ID_LETTERS)) {
-			add_other(others, &member);
+			add_other(said, others, &member);
 		}
-		said->down += has_flag(field(other, "flags"), "s_down");
 	}
 	if (reply->elements >= said->total) {
 		said->total = (unsigned)reply->elements + 1;
@@ -221,6 +226,14 @@ static bool read_slots(struct rlk_testimony *said, const struct rlk_master *mast
 	return true;
 }
 
+/* "fail?" is one server's suspicion, which a Cluster with a single master may never confirm. It is
+ * not enough for an owner of slots, which may be serving the other side of a partition. */
+static bool is_down(struct span flags, struct span slots)
+{
+	return has_flag(flags, "fail") || has_flag(flags, "noaddr") ||
+	       (has_flag(flags, "fail?") && slots.len == 0);
+}
+
 enum column { ID, ENDPOINT, FLAGS, MASTER, PING, PONG, EPOCH, LINK, COLUMNS };
 
 static bool read_line(struct rlk_testimony *said, struct rlk_members *others, struct span line,
@@ -244,11 +257,11 @@ static bool read_line(struct rlk_testimony *said, struct rlk_members *others, st
 	is_self = has_flag(columns[FLAGS], "myself");
 	read_endpoint(&node.server, columns[ENDPOINT], is_self, view);
 	said->total++;
-	said->down += has_flag(columns[FLAGS], "fail") || has_flag(columns[FLAGS], "noaddr");
+	node.server.down = is_down(columns[FLAGS], line);
 	if (is_self) {
 		memcpy(said->id, node.server.id, sizeof said->id);
 	} else {
-		add_other(others, &node.server);
+		add_other(said, others, &node.server);
 	}
 	return read_slots(said, &node, line, view);
 }

@@ -6,6 +6,9 @@
 
 #include "../../core/group/witnesses.h"
 
+#define RLK_DOWN_IDS_SIZE sizeof((struct rlk_testimony){0}.down_ids)
+#define RLK_DOWN_IDS_MAX (RLK_DOWN_IDS_SIZE / RLK_WITNESS_ID_MAX)
+
 /* The other witnesses that a reply names. Those beyond the limit are only counted in the total. */
 struct rlk_members {
 	unsigned count;
