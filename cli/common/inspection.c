@@ -79,13 +79,19 @@ static void copy_group(struct inspection_group *group, const struct redlock_grou
 		.total = from->total,
 		.quorum = from->quorum,
 		.agree = from->agree,
+		.missing = from->missing,
 		.down = from->down,
 	};
 	out_escape_string(group->down_ids, sizeof group->down_ids, from->down_ids);
 	out_escape_string(group->master, sizeof group->master, from->master);
 	for (size_t i = 0; i < from->witness_count; i++) {
-		group->answering += from->witnesses[i].error_code == REDLOCK_NODE_ERROR_NONE;
-		group->connecting += from->witnesses[i].error_code == REDLOCK_NODE_ERROR_CONNECTING;
+		enum redlock_node_error code = from->witnesses[i].error_code;
+		group->answering += code == REDLOCK_NODE_ERROR_NONE;
+		group->connecting += code == REDLOCK_NODE_ERROR_CONNECTING;
+		if (code == REDLOCK_NODE_ERROR_OTHER_GROUP && group->stranger[0] == '\0') {
+			out_escape_string(group->stranger, sizeof group->stranger,
+					  from->witnesses[i].address);
+		}
 	}
 }
 

@@ -18,9 +18,10 @@ struct inspection_group {
 	char master[256];
 	bool has_replica;
 	size_t first_voter;
-	size_t total, quorum, agree, down;
+	size_t total, quorum, agree, missing, down;
 	char down_ids[384];
 	size_t answering, connecting; /* Numbers of witnesses. */
+	char stranger[256];	      /* The first witness that belongs to another group, or "". */
 };
 
 struct inspection_witness {

@@ -444,8 +444,14 @@ static void look_at_witnesses(struct warnings *warnings, const struct inspection
 	if (group->answering == 0 || node->error_code == REDLOCK_NODE_ERROR_GROUP_SIZE) {
 		return; /* The node's error says it all. */
 	}
-	if (group->answering < group->total) {
-		size_t missing = group->total - group->answering;
+	if (group->stranger[0] != '\0') {
+		add(warnings, node->address,
+		    "the server at %s belongs to another group, which could grant the same locks: "
+		    "%s",
+		    group->stranger, rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
+	}
+	if (group->missing > 0) {
+		size_t missing = group->missing;
 		char step[RLK_MISSING_STEP_MAX];
 		rlk_next_step_for_missing(step, group->kind == GROUP_SENTINEL, missing, group->down,
 					  group->down_ids);
@@ -472,9 +478,8 @@ static void look_at_agreement(struct warnings *warnings, const struct inspection
 		    "enough %s answer, but they do not agree on a master: if no failover is under "
 		    "way, check that they can reach each other, and %s",
 		    group_witnesses_name(group),
-		    group->kind == GROUP_SENTINEL
-			    ? "that all monitor the master under the same address"
-			    : "run 'redis-cli --cluster check'");
+		    group->kind == GROUP_SENTINEL ? "that all monitor the same master"
+						  : "run 'redis-cli --cluster check'");
 	}
 }
 

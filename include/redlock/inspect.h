@@ -108,7 +108,7 @@ struct redlock_witness_status {
 	const char *master;
 	/* The configuration epoch of that master. Witnesses agree only if their epochs do. */
 	uint64_t epoch;
-	/* The reason why the witness does not answer, or an empty string. */
+	/* The reason why the witness does not answer or is not counted, or an empty string. */
 	const char *error;
 	/* The code of that error. An inspection does not wait for more than a majority, so this is
 	 * REDLOCK_NODE_ERROR_CONNECTING until a witness has answered or failed for the first time.
@@ -138,8 +138,10 @@ struct redlock_group_status {
 	size_t witness_count;
 	/* An array with one element for each witness. */
 	const struct redlock_witness_status *witnesses;
-	/* The number of witnesses that do not answer, and that the group itself reports as down.
-	 * Any others that do not answer may be healthy, and must not be removed. */
+	/* The number of witnesses that do not answer, apart from servers of another group. */
+	size_t missing;
+	/* The number of those that the group itself reports as down. The others may be healthy, and
+	 * must not be removed. */
 	size_t down;
 	/* The IDs of up to eight of those that are down, separated by spaces. */
 	const char *down_ids;

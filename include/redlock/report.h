@@ -219,7 +219,9 @@ enum redlock_node_error {
 	REDLOCK_NODE_ERROR_GUARD_TERM,
 	/* A master or witness cannot be used at the address that its group announces. The error
 	 * text has that address and the cause, such as a refused connection. */
-	REDLOCK_NODE_ERROR_ANNOUNCED
+	REDLOCK_NODE_ERROR_ANNOUNCED,
+	/* An address leads to a Sentinel or Cluster server that belongs to another group. */
+	REDLOCK_NODE_ERROR_OTHER_GROUP
 };
 
 /* The outcome of one operation. A report is valid only until the callback that receives it

@@ -7,6 +7,7 @@
 #include "../client/memory.h"
 #include "../redis/group/group_errors.h"
 #include "../redis/group/witness.h"
+#include "../redis/phrases.h"
 
 struct witness_texts {
 	char address[RLK_SHOWN_ADDRESS_MAX], master[RLK_SHOWN_ADDRESS_MAX];
@@ -16,7 +17,7 @@ struct witness_texts {
 struct block {
 	struct redlock_group_status status;
 	char master[RLK_SHOWN_ADDRESS_MAX];
-	struct rlk_down down;
+	struct rlk_missing missing;
 	struct redlock_witness_status witnesses[RLK_WITNESSES_MAX];
 	struct witness_texts texts[];
 };
@@ -75,6 +76,9 @@ static void add_witness(struct block *block, const struct rlk_witness *witness, 
 	} else if (!rlk_witness_answers(witness)) {
 		status->error = "still connecting";
 		status->error_code = REDLOCK_NODE_ERROR_CONNECTING;
+	} else if (witness->stranger) {
+		status->error = RLK_PHRASE_OTHER_GROUP;
+		status->error_code = REDLOCK_NODE_ERROR_OTHER_GROUP;
 	} else if (master->server.address.port != 0) {
 		rlk_address_show(texts->master, master->server.address.host,
 				 master->server.address.port);
@@ -104,7 +108,7 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 	if (block == NULL) {
 		return NULL;
 	}
-	block->down = rlk_group_find_down(all);
+	block->missing = rlk_group_find_missing(all);
 	block->status = (struct redlock_group_status){
 		.kind = link->url.group == RLK_URL_SENTINEL ? "sentinel" : "cluster",
 		.master = block->master,
@@ -114,8 +118,9 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 		.quorum = rlk_witnesses_needed(all),
 		.agree = tally.agree,
 		.witnesses = block->witnesses,
-		.down = block->down.count,
-		.down_ids = block->down.ids,
+		.missing = block->missing.count,
+		.down = block->missing.down,
+		.down_ids = block->missing.down_ids,
 	};
 	if (tally.trusted_until_us != 0) {
 		rlk_address_show(block->master, tally.master->server.address.host,

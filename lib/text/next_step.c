@@ -116,6 +116,9 @@ static const char *const steps[] = {
 		"the group announce an address that this client can reach and, with TLS, a TLS "
 		"port whose certificate covers the announced host (at an IP address, a host of the "
 		"URL is enough)" SEE_GROUPS "#announced-addresses",
+	[REDLOCK_NODE_ERROR_OTHER_GROUP] =
+		"correct the URL in all clients, so that it leads only to servers of one "
+		"group" SEE_GROUPS "#a-server-of-another-group",
 };
 
 const char *rlk_next_step(enum redlock_node_error code)

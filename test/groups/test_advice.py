@@ -100,15 +100,14 @@ def test_forgetting_the_ids_that_status_shows_removes_members_without_an_address
 
 
 def test_sentinels_that_disagree_are_not_called_missing(new_sentinels):
-    group = new_sentinels(replicas=0, configuration=["bind 127.0.0.1 127.0.0.2 127.0.0.3"])
-    port = group.master().port
-    for sentinel, host in zip(group.sentinels, ("127.0.0.2", "127.0.0.3")):
+    group = new_sentinels(replicas=0)
+    for sentinel in group.sentinels[1:]:
         sentinel.ask("SENTINEL", "REMOVE", group.name)
-        sentinel.ask("SENTINEL", "MONITOR", group.name, host, port, 2)
+        sentinel.ask("SENTINEL", "MONITOR", group.name, group.host, group.launch_server().port, 2)
     group.introduce()
     step = advice(group.url(), "1 of 3 Sentinels, but needs 2; 2 name another master or epoch")
     assert "missing" not in step and not REMOVAL.search(step)
-    assert "all monitor the master under the same address" in warnings(group.url())
+    assert "all monitor the same master" in warnings(group.url())
 
 
 def test_a_crashed_master_is_not_blamed_on_the_url(new_sentinels):
@@ -153,3 +152,33 @@ def test_a_wrong_certificate_at_an_announced_address_is_not_blamed_on_the_url(
     step = advice(url, "announced address.*certificate is for redis.example", trust)
     assert ANNOUNCE in step and "certificate covers the announced host" in step
     assert not REMOVAL.search(redlock("status", url, trust).out)
+
+
+def assert_is_stranger(url, stranger, code):
+    result = redlock("status", url)
+    assert result.code == code
+    assert re.search(f"\n  {stranger.address} .* belongs to another group\n", result.out)
+    assert f"the server at {stranger.address} belongs to another group" in result.out
+    assert "not answer," not in result.out and not REMOVAL.search(result.out)
+    witnesses = status(url)["nodes"][0]["group"]["witnesses"]
+    return [witness["address"] for witness in witnesses if witness["answered"]]
+
+
+@pytest.mark.parametrize("kind", ["sentinels", "cluster"])
+def test_a_server_of_another_group_neither_answers_nor_is_missing(request, kind):
+    ours, theirs = (request.getfixturevalue(f"new_{kind}")(replicas=0) for _ in range(2))
+    ours.vote_at_once()
+    members, strangers = (getattr(each, "sentinels", each.servers) for each in (ours, theirs))
+    for listed, code in ((members + strangers[:1], 0), (members[:2] + strangers[:2], NO_QUORUM)):
+        answering = assert_is_stranger(ours.url(listed), strangers[0], code)
+        assert sorted(answering) == sorted(member.address for member in members)
+
+
+def test_a_sentinel_of_another_group_at_a_former_address_is_not_missing(new_sentinels):
+    ours, theirs = new_sentinels(replicas=0), new_sentinels(replicas=0)
+    ours.vote_at_once()
+    url, former = ours.url(), ours.sentinels[2]
+    ours.remove_sentinel(former)
+    stranger = theirs.add_sentinel(former.port)
+    until(lambda: theirs.view(stranger)["num-other-sentinels"] == "5")  # It hears from ours too.
+    assert len(assert_is_stranger(url, stranger, 0)) == 2

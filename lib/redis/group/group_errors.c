@@ -115,7 +115,7 @@ static struct dissent count_dissent(const struct rlk_witnesses *all, unsigned vo
 	for (i = 0; i < all->count; i++) {
 		const struct rlk_master *named = &all->at[i]->said.masters[voter];
 
-		if (!rlk_witness_answers(all->at[i])) {
+		if (!rlk_witness_answers(all->at[i]) || all->at[i]->stranger) {
 			continue;
 		}
 		if (named->server.id[0] == '\0' && named->server.address.port == 0) {
@@ -185,35 +185,41 @@ static bool answers_as(const struct rlk_witnesses *all, const char *id)
 	return false;
 }
 
-static struct rlk_down reported_by(const struct rlk_witnesses *all,
-				   const struct rlk_testimony *said)
+static struct rlk_missing reported_by(const struct rlk_witnesses *all,
+				      const struct rlk_testimony *said)
 {
-	struct rlk_down down = {.count = said->down};
+	struct rlk_missing found = {.down = said->down};
 	unsigned i;
 
 	for (i = 0; i < said->down && i < RLK_DOWN_IDS_MAX; i++) {
 		if (answers_as(all, said->down_ids[i])) {
-			down.count--;
+			found.down--;
 		} else {
-			rlk_append(down.ids, sizeof down.ids, "%s%s",
-				   down.ids[0] != '\0' ? " " : "", said->down_ids[i]);
+			rlk_append(found.down_ids, sizeof found.down_ids, "%s%s",
+				   found.down_ids[0] != '\0' ? " " : "", said->down_ids[i]);
 		}
 	}
-	return down;
+	return found;
 }
 
-/* A dead witness counts for as long as any other remembers it, so take the longest report. */
-struct rlk_down rlk_group_find_down(const struct rlk_witnesses *all)
+/* A dead witness counts for as long as any other remembers it, so the longest report is used. A
+ * stranger may be at the address of a former member, and has a warning of its own. */
+struct rlk_missing rlk_group_find_missing(const struct rlk_witnesses *all)
 {
-	struct rlk_down most = {0}, down;
-	unsigned i;
+	struct rlk_missing most = {0}, found;
+	unsigned i, answering = 0;
 
 	for (i = 0; i < all->count; i++) {
-		if (rlk_witness_answers(all->at[i]) && all->at[i]->said.down > most.count) {
-			down = reported_by(all, &all->at[i]->said);
-			most = down.count > most.count ? down : most;
+		const struct rlk_witness *witness = all->at[i];
+
+		answering += rlk_witness_answers(witness);
+		if (rlk_witness_answers(witness) && !witness->stranger &&
+		    witness->said.down > most.down) {
+			found = reported_by(all, &witness->said);
+			most = found.down > most.down ? found : most;
 		}
 	}
+	most.count = all->total > answering + most.down ? all->total - answering : most.down;
 	return most;
 }
 
@@ -223,12 +229,16 @@ void rlk_group_warn(const struct rlk_group *group, unsigned missing)
 	const struct rlk_group_link *link = (const struct rlk_group_link *)group;
 	const struct rlk_witnesses *all = &group->witnesses;
 	const char *address = link->url.address;
-	struct rlk_down down = rlk_group_find_down(all);
+	struct rlk_missing found = rlk_group_find_missing(all);
 	char step[RLK_MISSING_STEP_MAX];
 
-	rlk_next_step_for_missing(step, is_sentinel(group), missing, down.count, down.ids);
+	missing = found.count < missing ? found.count : missing;
+	if (missing == 0) {
+		return;
+	}
+	rlk_next_step_for_missing(step, is_sentinel(group), missing, found.down, found.down_ids);
 	rlk_warn(link->all, REDLOCK_WARNING_WITNESSES,
-		 rlk_digest(address, strlen(address)) + missing + ((uint64_t)down.count << 32),
+		 rlk_digest(address, strlen(address)) + missing + ((uint64_t)found.down << 32),
 		 address,
 		 "%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. "
 		 "Next: find them with 'redlock status', and %s",

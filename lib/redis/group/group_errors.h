@@ -6,13 +6,14 @@
 #include "../url.h"
 #include "testimony.h"
 
-/* The witnesses that the group itself reports as down, and that do not answer this client. */
-struct rlk_down {
+/* The witnesses that do not answer this client. */
+struct rlk_missing {
 	unsigned count;
-	char ids[RLK_DOWN_IDS_SIZE]; /* Of the first ones, separated by spaces. */
+	unsigned down;			  /* How many of them the group itself reports as down. */
+	char down_ids[RLK_DOWN_IDS_SIZE]; /* Of the first ones, separated by spaces. */
 };
 
-struct rlk_down rlk_group_find_down(const struct rlk_witnesses *all);
+struct rlk_missing rlk_group_find_missing(const struct rlk_witnesses *all);
 
 /* If @url is a group and @why is about its master's address, add that address and change the code.
  * The node is named after a witness, so the error would otherwise appear to be about the URL. */
