@@ -5,6 +5,7 @@
 
 #include "../client/client.h"
 #include "../client/memory.h"
+#include "../core/group/strangers.h"
 #include "../redis/group/group_errors.h"
 #include "../redis/group/witness.h"
 #include "../redis/phrases.h"
@@ -60,7 +61,8 @@ static bool is_shown(const struct rlk_witnesses *all, unsigned index)
 
 /* ---- The status ------------------------------------------------------------------------------ */
 
-static void add_witness(struct block *block, const struct rlk_witness *witness, unsigned voter)
+static void add_witness(struct block *block, const struct rlk_witness *witness, unsigned voter,
+			bool is_stranger)
 {
 	struct witness_texts *texts = &block->texts[block->status.witness_count];
 	struct redlock_witness_status *status = &block->witnesses[block->status.witness_count++];
@@ -76,7 +78,7 @@ static void add_witness(struct block *block, const struct rlk_witness *witness, 
 	} else if (!rlk_witness_answers(witness)) {
 		status->error = "still connecting";
 		status->error_code = REDLOCK_NODE_ERROR_CONNECTING;
-	} else if (witness->stranger) {
+	} else if (is_stranger) {
 		status->error = RLK_PHRASE_OTHER_GROUP;
 		status->error_code = REDLOCK_NODE_ERROR_OTHER_GROUP;
 	} else if (master->server.address.port != 0) {
@@ -101,6 +103,9 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 {
 	const struct rlk_term *term = &link->node->term;
 	const struct rlk_witnesses *all = &term->group->witnesses;
+	/* A Sentinel that knows both groups is not marked, but its address is the one to correct.
+	 */
+	const struct rlk_witness *culprit = rlk_strangers_culprit(all);
 	struct rlk_tally tally = rlk_witnesses_tally(all, term->voter, rlk_now(&client->cluster));
 	struct block *block = rlk_calloc(client, sizeof *block + all->count * sizeof *block->texts);
 	unsigned i;
@@ -128,7 +133,8 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 	}
 	for (i = 0; i < all->count; i++) {
 		if (is_shown(all, i)) {
-			add_witness(block, all->at[i], term->voter);
+			add_witness(block, all->at[i], term->voter,
+				    all->at[i]->stranger || all->at[i] == culprit);
 		}
 	}
 	return &block->status;

@@ -181,4 +181,4 @@ def test_a_sentinel_of_another_group_at_a_former_address_is_not_missing(new_sent
     ours.remove_sentinel(former)
     stranger = theirs.add_sentinel(former.port)
     until(lambda: theirs.view(stranger)["num-other-sentinels"] == "5")  # It hears from ours too.
-    assert len(assert_is_stranger(url, stranger, 0)) == 2
+    assert len(assert_is_stranger(url, stranger, NO_QUORUM)) == 2
