@@ -6,7 +6,7 @@
 #include "../client/client.h"
 #include "../client/memory.h"
 #include "../core/group/strangers.h"
-#include "../redis/group/group_errors.h"
+#include "../redis/group/missing.h"
 #include "../redis/group/witness.h"
 #include "../redis/phrases.h"
 

@@ -8,6 +8,7 @@
 #include "../link.h"
 #include "group_errors.h"
 #include "group_warnings.h"
+#include "missing.h"
 
 static const struct rlk_group_ports ports = {
 	.witness_size = sizeof(struct rlk_witness_link),
