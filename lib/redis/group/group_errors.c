@@ -32,7 +32,7 @@ static bool is_about_address(enum redlock_node_error code)
 {
 	return is_unreached(code) || code == REDLOCK_NODE_ERROR_NO_TLS ||
 	       code == REDLOCK_NODE_ERROR_CERT_NAME || code == REDLOCK_NODE_ERROR_NOT_WITNESS ||
-	       code == REDLOCK_NODE_ERROR_REPLICA || code == REDLOCK_NODE_ERROR_READONLY;
+	       code == REDLOCK_NODE_ERROR_READONLY;
 }
 
 static void add_cause(struct rlk_node_error *why, const char *host, unsigned port,
