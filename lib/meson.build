@@ -31,7 +31,6 @@ redlock_sources = redlock_text_sources + files(
   'redis/group/group_errors.c', 'redis/group/groups.c', 'redis/group/hash_tag.c',
   'redis/group/missing.c', 'redis/group/routes.c', 'redis/group/term_record.c',
   'redis/group/testimony.c', 'redis/group/url_group.c', 'redis/group/witness.c',
-  'redis/group/group_warnings.c',
   'core/acquire.c', 'core/admission.c', 'core/attempt.c', 'core/backoff.c', 'core/change.c',
   'core/cluster.c', 'core/copies.c', 'core/early.c', 'core/events.c', 'core/fence.c',
   'core/guard.c', 'core/history.c', 'core/holder.c', 'core/late.c', 'core/lease.c',

@@ -72,7 +72,7 @@ def test_a_holder_leaves_a_master_whose_address_has_passed_to_another(new_sentin
     group = new_sentinels(replicas=0)
     group.vote_at_once()
     old, spare = group.master(), group.launch(Server, None)
-    commands = Commands(group.url(), TRUST_S)  # Too short to be carried over.
+    commands = Commands(group.url(), 4)
     alice = commands.worker("alice").wait_for_lock()
     spare.end()
     with old.connect() as connection:
@@ -80,7 +80,11 @@ def test_a_holder_leaves_a_master_whose_address_has_passed_to_another(new_sentin
         (group.place / str(old.port)).rename(group.place / "old")
         group.launch(Server, None, port=old.port)
         connection.ask("CLIENT", "KILL", "USER", "keeper")
-    assert_in_turn(alice, commands.worker("bob"))
+    bob = commands.worker("bob")
+    commands.fence()
+    time.sleep(1)  # Time for Bob to get the lock, unless Alice has moved it to the new master.
+    alice.finish()
+    assert_in_turn(alice, bob)
 
 
 def test_a_cluster_master_that_wins_a_tie_of_epochs_begins_a_term(network, new_cluster):

@@ -63,9 +63,10 @@ class Lab:
         options = f"--as-it-is --stop --jobs 1 --seeds {schedules} --seed {self.seed}".split()
         kind = {"CALM": ["--calm"], "GROUP": ["--groups"]}.get(name.partition("_")[0], [])
         text = run(room / CHAOS, *options, *kind)
-        # A run also fails if a mutant keeps some kind of event from happening.
-        if text is None or "\n0 violations" in text:
+        if text is None:
             return None, "nothing"
+        if "\n0 violations" in text:  # The mutant keeps some kind of event from happening.
+            return schedules, text.splitlines()[-1]
         violation = re.search(r"VIOLATION in seed (\d+) at .*? ms: (.*)", text)
         if violation is None:
             sys.exit(f"{room}: cannot be read: {text}")

@@ -36,7 +36,6 @@ struct rlk_master {
 	struct rlk_member server;
 	uint64_t epoch;
 	uint64_t process; /* The digest of the run_id that a Sentinel reports, or 0. */
-	bool migrating;	  /* The witness reports that the voter's slot is being moved. */
 };
 
 /* One answer of a witness. */

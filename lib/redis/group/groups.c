@@ -7,7 +7,6 @@
 #include "../../text/digest.h"
 #include "../link.h"
 #include "group_errors.h"
-#include "group_warnings.h"
 #include "missing.h"
 
 static const struct rlk_group_ports ports = {
@@ -15,7 +14,7 @@ static const struct rlk_group_ports ports = {
 	.ask = rlk_witness_ask,
 	.hang_up = rlk_witness_hang_up,
 	.forget = rlk_witness_forget,
-	.explain = rlk_group_explain_stranger,
+	.explain = rlk_group_explain,
 	.warn = rlk_group_warn,
 	.warn_of_url = rlk_group_warn_of_url,
 };
