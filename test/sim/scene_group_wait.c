@@ -125,10 +125,11 @@ TEST(a_deferred_answer_is_not_taken_for_silence)
 	struct sim_lock *lock;
 
 	scene_group(SIM_SENTINEL, 3);
-	sim_run(600 * MS); /* The node timeout now comes before the next poll. */
+	sim_run(1 * S); /* The node timeout now comes before the next poll. */
 	lock = acquire_and_block(4 * S);
 	read_before_timers();
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
+	ck_assert_uint_eq(alice->nodes[0].counts.silences, 0);
 }
 
 /* Returns Alice's lock, whose grant waits for witnesses that take a second. */
