@@ -1,22 +1,15 @@
 """The commands, permissions and keys in the manual work as they are printed."""
 
 import os
-import pathlib
 import re
 
 import pytest
 from groups import TAGS
+from manual import PAGE, find, scripts
 from processes import hold, redlock, shell, start, until
 
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
-
-
-def find(page, pattern):
-    return re.findall(pattern, (DOCS / page).read_text(encoding="utf-8"), re.MULTILINE)
-
-
 USUAL_RULES = find("operations.md", r"^ACL SETUSER lock .*")
-CLUSTER_RULE, SENTINEL_RULE = find("deployments.md", r"^ACL SETUSER lock .*")
+CLUSTER_RULE, SENTINEL_RULE = find(PAGE, r"^ACL SETUSER lock .*")
 
 
 @pytest.fixture
@@ -34,7 +27,7 @@ def grant(members, *rules):
 
 @pytest.mark.parametrize("heading", ["Redis Sentinel", "Redis Cluster", "Three voters"])
 def test_the_example_gets_its_lock_on_a_new_group(heading, new_sentinels, new_cluster, configure):
-    (script,) = find("deployments.md", rf"(?s)^### {heading}\n.*?^```sh\n(.*?)^```")
+    (script,) = scripts(heading)
     hosts = new_sentinels().sentinels if "Sentinel" in heading else new_cluster().servers
     configure("max-ttl = 2s", "ttl = 2s")
     script = re.sub(r"(?:sentinel|redis)(\d)", lambda host: hosts[int(host[1]) - 1].address, script)
