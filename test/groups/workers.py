@@ -1,4 +1,4 @@
-"""Commands that compete for the lock "job", and record when they work under it."""
+"""Commands that compete for a lock, and record when they work under it."""
 
 import os
 import pathlib
@@ -30,15 +30,18 @@ class Worker:
 
 
 class Commands:
-    """Runs the redlock command on one URL. @wrapper comes before its command line."""
+    """Runs the redlock command on one URL. @wrapper comes before its command line, and @tool
+    replaces the current version."""
 
-    def __init__(self, url, ttl_s, *options, wrapper=()):
-        self.head = [*wrapper, "env", f"REDLOCK_NODES={url}", os.environ["REDLOCK_TOOL"]]
-        self.options = [f"--ttl={ttl_s}s", f"--max-ttl={ttl_s}s", "--node-timeout=1s", *options]
+    def __init__(self, url, ttl_s, *options, wrapper=(), tool=None):
+        self.head = [*wrapper, "env", f"REDLOCK_NODES={url}", tool or os.environ["REDLOCK_TOOL"]]
+        self.options = [f"--max-ttl={ttl_s}s", "--node-timeout=1s", *options]
+        self.ttl_s = ttl_s
 
     def start(self, line, *words):
         verb, *rest = line.split()
-        return Program(*self.head, verb, *self.options, *rest, *words)
+        ttl = [] if verb in ("admit", "status") else [f"--ttl={self.ttl_s}s"]
+        return Program(*self.head, verb, *ttl, *self.options, *rest, *words)
 
     def run(self, line):
         return self.start(line).wait()
@@ -47,8 +50,8 @@ class Commands:
         """Waits until locks are granted, and returns a new fencing token."""
         return int(self.run("run -w 25s --fence fenced printenv REDLOCK_FENCE").out)
 
-    def worker(self, name):
-        return Worker(name, self.start("run -w 5m job sh -c", WORK, name))
+    def worker(self, name, lock="job"):
+        return Worker(name, self.start(f"run -w 5m {lock} sh -c", WORK, name))
 
 
 def assert_in_turn(first, second):

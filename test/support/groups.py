@@ -57,6 +57,15 @@ def follows(replica, master):
     return info.get("master_port") == str(master.port) and info["master_link_status"] == "up"
 
 
+def usable_replicas(sentinel, name="main"):
+    """The run IDs of those that the Sentinel reaches, and knows to be synchronized."""
+    replicas = map(fields, sentinel.ask("SENTINEL", "REPLICAS", name))
+    return {
+        replica["runid"] for replica in replicas
+        if (replica["flags"], replica["master-link-status"]) == ("slave", "ok")
+    }
+
+
 def accepts(server, *command):
     with contextlib.suppress(ServerError):
         return server.ask(*command)
