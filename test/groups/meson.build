@@ -11,8 +11,14 @@ foreach language, targets : group_drivers
 endforeach
 
 foreach file : group_files
-  test('groups ' + file.substring(5, -3), pytest,
-    args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files(file)],
+  runner = pytest
+  runner_args = []
+  if file == 'test_upgrade.py'
+    runner = find_program('../../tools/test/with_releases.sh')
+    runner_args = [meson.project_build_root(), pytest.full_path()]
+  endif
+  test('groups ' + file.substring(5, -3), runner,
+    args: runner_args + ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files(file)],
     env: {'REDLOCK_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
       'REDLOCK_LANGUAGES': ' '.join(group_drivers.keys()),
       'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '', 'COLUMNS': '200'},
