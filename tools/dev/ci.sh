@@ -20,6 +20,7 @@ python       the Python package, also in gunicorn, Celery and Django
 nodejs       the Node.js package
 go           the Go package
 released     the command and the sample programs of each earlier release, beside this one
+switchovers  a real failover under Sentinel and in a Cluster, and changes to the URL of a group
 schedules    200,000 random and 100,000 calm schedules in the simulator
 '
 nightly_checks='
@@ -315,6 +316,14 @@ check_servers()
 {
 	test_build live
 	servers_test "$(servers_names | xargs)" live
+}
+
+check_switchovers()
+{
+	if step "the tests of Sentinel and Cluster are built" test_build groups; then
+		meson_tests build testlog --num-processes "$test_processes" --suite groups \
+			'groups '{planned_failovers,move_running,move_restarting}
+	fi
 }
 
 # One server at a time, because these tests have leases to keep.
