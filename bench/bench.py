@@ -30,6 +30,7 @@ from compare_groups import groups, shards
 from compare_libraries import busy, libraries
 from compare_python import python, waiting
 from failover_outage import failover
+from group_costs import resharding, traffic
 from minority import minority
 from saturation import saturation
 from spread import Series
@@ -409,7 +410,7 @@ TABLES = {
 MODES = {
     each.__name__: each for each in (summary, load, tls, steps, contend, growth, peers, python)
 }
-GROUP_MODES = {each.__name__: each for each in (groups, shards, failover)}
+GROUP_MODES = {each.__name__: each for each in (groups, shards, failover, traffic, resharding)}
 
 
 def open_testbed(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:

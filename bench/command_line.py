@@ -15,7 +15,7 @@ mode."""
 MAY_HOLD_PASSWORD = re.compile(r"://|@|password=", re.IGNORECASE)
 RATE_MAX = 1_000_000  # As in c/workload.h.
 RATE_MODES = "summary", "load", "tls"
-GROUP_MODES = "groups", "shards", "failover"
+GROUP_MODES = "groups", "shards", "failover", "traffic", "resharding"
 RATE_IN_FLIGHT = "1024"
 
 

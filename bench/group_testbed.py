@@ -41,3 +41,9 @@ def calls(server: Any, *commands: str) -> int:
 
 def cpu_us(server: Any) -> float:
     return int(pathlib.Path(f"/proc/{server.pid}/schedstat").read_text().split()[0]) / 1000
+
+
+def totals(group: Any, *fields: str) -> list[int]:
+    """Fields of INFO, summed over the servers and Sentinels."""
+    infos = [facts(each, "INFO") for each in group.servers + getattr(group, "sentinels", [])]
+    return [sum(int(info[field]) for info in infos) for field in fields]

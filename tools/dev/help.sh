@@ -145,6 +145,8 @@ Other modes, and what they measure:
 ./dev bench groups                     Sentinel and Cluster URLs, and plain URLs to the same masters
 ./dev bench shards                     the work per shard when names are spread over a Cluster
 ./dev bench failover                   the wait for a lock after the master of a group has crashed
+./dev bench traffic                    what polling and notifications cost a group
+./dev bench resharding                 the wait for a lock after a Cluster has moved other slots
 ./dev bench steps                      renewal and handover
 ./dev bench contend                    many processes competing for a lock, fenced lock or semaphore
 ./dev bench growth                     many locks in one client

@@ -28,7 +28,7 @@ bench_prepare()
 	if wants report "$@" || wants contend "$@" || wants peers "$@"; then
 		targets+=(bench/delay-relay)
 	fi
-	if wants shards "$@" || wants failover "$@"; then
+	if wants shards "$@" || wants failover "$@" || wants traffic "$@" || wants resharding "$@"; then
 		targets+=(examples/shards cli/redlock)
 	fi
 	build_targets "${targets[@]}"
