@@ -33,6 +33,8 @@ def commands_in_cycles(group, count):
 def test_an_acquire_and_a_release_are_one_command_each(groups):
     for group in groups:
         commands = commands_in_cycles(group, 200)
+        # The client checks the master's role and term once a second.
+        assert max(commands.pop("INFO", 0), commands.pop("GET", 0)) < 30, commands
         # The benchmark inspects the nodes after its last cycle.
         assert commands.pop("PING", 0) <= 1 and commands.pop("SET") in (200, 201), commands
         assert commands == {"EVALSHA": 200}, commands
@@ -83,6 +85,20 @@ def test_a_crash_stops_locks_for_the_longest_ttl_and_three_seconds(_groups):
     assert len(documented(said)) == 1
     for *_, max_ttl_s, wait, survived in next(tables(said.stdout))[1:]:
         assert bounds(wait)[1] > (int(max_ttl_s) + 3) * 1e6 and survived == "0 of 1"
+
+
+def test_a_handover_costs_a_cluster_more_than_a_sentinel_group(_groups):
+    said = bench("traffic", "--quick")
+    assert len(documented(said)) == 1
+    sentinel, cluster = (float(row[-1].split()[0]) for row in next(tables(said.stdout))[1:])
+    assert cluster > sentinel > 0
+
+
+def test_resharding_without_clients_costs_a_startup_delay(_groups):
+    said = bench("resharding", "--quick")
+    assert len(documented(said)) == 1
+    for voters, importers, _, wait in next(tables(said.stdout))[1:]:
+        assert voters != importers or bounds(wait)[1] > 8e6
 
 
 def main():
