@@ -1,20 +1,21 @@
 """A Cluster master's epoch rises with any slot that it imports. Its term must end if that slot is
-the one with the locks, even though the slot brings the old term back."""
+the one with the locks, even though the slot brings the old term back. Only a client that was
+watching can tell the difference."""
 
 import pytest
 from groups import TAGS, accepts
-from processes import redlock, until
+from processes import hold, redlock, until
 
 KEY = "{redlock}job"
 UNAVAILABLE = 69
 
 
-def admitted(cluster, login=None):
+def admitted(cluster):
     """Returns a function that tries to acquire a lock, and leaves no client connected."""
-    nodes = f"--node {cluster.url(login=login)}"
+    nodes = f"--node {cluster.url()}"
     assert redlock(f"admit {nodes}").code == 0
     assert redlock(f"run {nodes} -w 20s first true").code == 0
-    return lambda name: redlock(f"lock {nodes} --ttl 60s -w 1s {name}")
+    return lambda name, wait="1s": redlock(f"lock {nodes} --ttl 60s -w {wait} {name}")
 
 
 def assert_guarded(result):
@@ -45,18 +46,18 @@ def test_a_slot_that_lost_a_lock_on_another_shard_has_a_startup_delay(new_cluste
     assert_guarded(redlock(f"lock --node {cluster.url()} -w 4s job"))
 
 
-def test_other_slots_may_come_and_go_while_no_client_is_connected(new_cluster):
+def test_other_slots_may_come_and_go_while_a_client_is_active(new_cluster):
     cluster = new_cluster(3)
     lock, home, away = admitted(cluster), cluster.master(), cluster.master(TAGS[1])
+    holder = hold(f"--node {cluster.url()} resharding")
     for number, target in enumerate([home, away, home]):
         cluster.move_slot(target, TAGS[1])
-        assert lock(f"job{number}").code == 0
+        assert lock(f"job{number}", "20s").code == 0
+    assert holder.code is None
 
 
-@pytest.mark.parametrize("command", ["object", "setrange"])
-def test_a_user_who_cannot_tell_which_slot_has_arrived_waits(new_cluster, command):
-    cluster = new_cluster(3, configuration=[f"user few on >pw ~* +@all -{command}"])
-    lock = admitted(cluster, "few:pw")
-    assert lock("before").code == 0
+def test_any_slot_that_arrives_while_no_client_is_connected_causes_a_startup_delay(new_cluster):
+    cluster = new_cluster(3)
+    lock = admitted(cluster)
     cluster.move_slot(cluster.master(), TAGS[1])
-    assert_guarded(lock("after"))
+    assert_guarded(lock("job"))

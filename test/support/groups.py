@@ -356,7 +356,6 @@ class Cluster(Group):
         for key in keys or [tag + INCARNATION for tag in TAGS]:
             master = self.master(key)
             backdate_term(master, key, self.view(master)[master.id][6])
-            master.ask("SETRANGE", f"{key}:term:here", 0, 1)
 
     def failover(self, mode=None, key=TAGS[0], replica=None):
         """Returns the new master of the key. @mode is None, "FORCE" or "TAKEOVER"."""
