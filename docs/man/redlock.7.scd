@@ -51,7 +51,7 @@ A URL that begins with *redis+sentinel://* or *redis+cluster://* names a whole
 group, and clients follow its failovers. Its master votes only while a majority
 of the Sentinels, or of the Cluster's servers, confirms it. The startup delay is
 3 seconds longer, and applies in full on first use and after every failover or
-restart. See _docs/deployments.md_.
+restart. See _docs/sentinel-and-cluster.md_.
 
 ## Assumptions
 
