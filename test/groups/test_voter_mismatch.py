@@ -146,7 +146,7 @@ def test_a_failover_and_a_moved_slot_neither_cause_nor_hide_a_conflict(new_clust
     group = new_cluster(3, 1)
     group.vote_at_once()
     assert attempt(group.url(voters=3)).code == 0
-    for change in (group.failover, lambda: group.move_slot(group.master(TAGS[1]))):
+    for change in (group.failover, lambda: group.move_slot(group.add_server())):
         change()
         assert attempt(group.url(group.servers[3:], voters=3), REFUSE).code == 0
         assert "uses three voters" in mismatches(group.url())[0]
