@@ -74,7 +74,7 @@ def test_a_sentinel_that_comes_to_know_both_groups_is_named(new_sentinels):
         assert attempt(url).code in (HELD, NO_QUORUM)
 
 
-def test_a_rebuilt_cluster_is_followed_after_a_whole_guard(new_cluster):
+def test_a_rebuilt_cluster_is_followed(new_cluster):
     cluster = new_cluster(1)
     server = cluster.master()
     cluster.vote_at_once()

@@ -52,10 +52,12 @@ def test_the_first_replica_of_a_master_does_not_interrupt_a_client(new_sentinels
     group.vote_at_once()
     with redlock.Client(group.url(), node_timeout=5) as client:
         assert not refusal(client)
+        logins = facts(master, "INFO", "commandstats")["cmdstat_hello"]
         replica = group.launch_server(f"replicaof {master.host} {master.port}")
         until(lambda: follows(replica, master))
         time.sleep(TRUST_S)
         assert not refusal(client)
+        assert facts(master, "INFO", "commandstats")["cmdstat_hello"] == logins
 
 
 def test_a_client_that_returns_to_a_master_begins_a_term_for_all(group, client):

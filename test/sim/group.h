@@ -109,7 +109,7 @@ struct sim_group_link {
 	bool was_told_of_stranger, was_told_to_list_all;
 	unsigned generation; /* Of the group, at the last connection to a master. */
 	uint64_t rebuilt_us; /* When it began the first one after a rebuild, or 0. */
-	/* By the first voter's connections: the last master, and when it last tried that one and
+	/* Under Sentinel: the last master, and when it last tried that one and
 	 * the one before. */
 	unsigned host;
 	uint64_t tried_us, tried_former_us;
@@ -167,10 +167,6 @@ bool sim_term_is_unchanged(const struct sim_conn *conn);
 /* witness.c: the clients' side. */
 /* The core's port prepare(). */
 void sim_group_prepare(void *world, unsigned node);
-/* NULL unless the connection is by a group's URL. */
-struct sim_group_link *sim_conn_link(const struct sim_conn *conn);
-/* Decide where a new connection leads. */
-void sim_conn_route(struct sim_conn *conn);
 /* No packet passes between the client and the machine. */
 void sim_group_cut(struct sim_client *client, const struct sim_group *group, unsigned machine,
 		   uint64_t for_us);
@@ -178,5 +174,11 @@ void sim_group_cut(struct sim_client *client, const struct sim_group *group, uns
 void sim_questions_wake(const struct sim_client *client);
 void sim_group_links_close(struct sim_client *client);
 void sim_questions_free(void);
+
+/* route.c */
+/* NULL unless the connection is by a group's URL. */
+struct sim_group_link *sim_conn_link(const struct sim_conn *conn);
+/* Decide where a new connection leads. */
+void sim_conn_route(struct sim_conn *conn);
 
 #endif

@@ -5,7 +5,7 @@ sim_sources = files(
   'permit.c', 'server.c', 'server_history.c', 'server_lifecycle.c', 'server_native.c',
   'server_queue.c', 'server_restart_guard.c', 'server_set.c', 'server_several.c', 'server_shared.c',
   'set_nodes.c', 'subscriber.c', 'user.c', 'world.c',
-  'group.c', 'witness.c', 'judge_groups.c', 'judge_guard.c', 'judge_votes.c', 'contest.c',
+  'group.c', 'witness.c', 'route.c', 'judge_groups.c', 'judge_guard.c', 'judge_votes.c', 'contest.c',
 )
 # This build of steps.c checks its invariants, and the linker finds it before the library's.
 sim_lib = static_library('sim', sim_sources, '../../cli/run/min_hold.c', '../../lib/core/steps.c',

@@ -81,7 +81,7 @@ struct sim_conn {
 	unsigned promotion, run;
 	uint64_t epoch;		     /* In which a group has confirmed the server; else 0. */
 	struct sim_term term;	     /* As its login has left it. */
-	struct rlk_term_claim claim; /* What it makes of the master, in case the client lets go. */
+	struct rlk_term_claim claim; /* The arguments of its term script. */
 	struct sim_queue to_server, to_client;
 };
 
