@@ -22,7 +22,8 @@ def source_of(archive, member):
     name = pathlib.Path(member).name.removesuffix(".o")
     if name.startswith(".._lib_"):
         top, name = "lib", name.removeprefix(".._lib_")
-    return f"{top}/{name.replace('_', '/', 1)}"
+    name = name.replace("_", "/", 2 if name.startswith(("core_group_", "redis_group_")) else 1)
+    return f"{top}/{name}"
 
 
 def read_calls(nm, *archives):

@@ -12,8 +12,7 @@ const char *rlk_group_witnesses_name(const struct rlk_group *group);
  * The node is named after a witness, so the error would otherwise appear to be about the URL. */
 void rlk_group_name_master(const struct rlk_url *url, struct rlk_node_error *why);
 
-/* The core's ports. */
-void rlk_group_warn_of_url(const struct rlk_group *group, const struct rlk_witness *stranger);
+/* The core's port. */
 void rlk_group_explain(const struct rlk_group *group, unsigned voter, struct rlk_node_error *why);
 
 #endif

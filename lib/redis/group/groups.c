@@ -5,9 +5,33 @@
 #include <string.h>
 
 #include "../../text/digest.h"
+#include "../../text/next_step.h"
 #include "../link.h"
+#include "../phrases.h"
 #include "group_errors.h"
 #include "missing.h"
+
+static void warn_of_url(const struct rlk_group *group, const struct rlk_witness *stranger)
+{
+	const struct rlk_group_link *link = (const struct rlk_group_link *)group;
+	const char *node = link->url.address;
+	char address[RLK_SHOWN_ADDRESS_MAX];
+
+	if (stranger == NULL) {
+		rlk_warn(link->all, REDLOCK_WARNING_WITNESSES, rlk_digest(node, strlen(node)), node,
+			 "%s: the group counts %u Sentinels, and the URL lists fewer, so a "
+			 "minority that has forgotten the others could confirm a former master. "
+			 "Next: list all of them, or remove those that are gone; see "
+			 "docs/sentinel-and-cluster.md",
+			 node, group->witnesses.reported);
+		return;
+	}
+	rlk_address_show(address, stranger->member.address.host, stranger->member.address.port);
+	rlk_warn(link->all, REDLOCK_WARNING_WITNESSES, ~rlk_digest(address, strlen(address)), node,
+		 "%s: the server at %s " RLK_PHRASE_OTHER_GROUP
+		 ", which could grant the same locks. Next: %s",
+		 node, address, rlk_next_step(REDLOCK_NODE_ERROR_OTHER_GROUP));
+}
 
 static const struct rlk_group_ports ports = {
 	.witness_size = sizeof(struct rlk_witness_link),
@@ -16,7 +40,7 @@ static const struct rlk_group_ports ports = {
 	.forget = rlk_witness_forget,
 	.explain = rlk_group_explain,
 	.warn = rlk_group_warn,
-	.warn_of_url = rlk_group_warn_of_url,
+	.warn_of_url = warn_of_url,
 };
 
 static struct rlk_group_link *find(const struct rlk_links *all, const struct rlk_url *url)
