@@ -222,7 +222,7 @@ static uint64_t attempt_timeout_us(const struct rlk_rival *rival, const struct r
 
 /* An attempt with early votes needs every node, and waits for one that is connecting, even if the
  * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
- * is then waiting for the same node. */
+ * is then waiting for the same node. The master of a group never votes early. */
 static bool may_have_early_votes(const struct rlk_rival *rival, const struct rlk_cluster *cluster)
 {
 	uint64_t began_us = rlk_until(rival->asked_us, rlk_us(cluster->config.connect_timeout_ms));
@@ -231,7 +231,8 @@ static bool may_have_early_votes(const struct rlk_rival *rival, const struct rlk
 	for (i = 0; i < cluster->node_count; i++) {
 		const struct rlk_node *node = &cluster->nodes[i];
 
-		if (((rival->nodes >> i & 1) != 0 && rlk_node_guarded(node, began_us)) ||
+		if (((rival->nodes >> i & 1) != 0 && node->term.group == NULL &&
+		     rlk_node_guarded(node, began_us)) ||
 		    (node->state == RLK_CONNECTING && node->counts.ups == 0)) {
 			return true;
 		}

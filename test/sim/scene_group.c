@@ -357,3 +357,24 @@ TEST(three_voters_outlive_the_crash_of_a_master_and_may_share_a_server)
 	sim_run(TERM_GUARD_US);
 	ck_assert(sim_held(lock));
 }
+
+/* A group has no early votes, so an attempt on it never waits for a further node. */
+TEST(a_job_is_not_repeated_after_keys_that_outlasted_an_attempt_on_a_new_master)
+{
+	struct sim_lock *first, *second;
+
+	scene_group_new(SIM_CLUSTER, 5, 3);
+	sim_url_new(the_group, 0, 3);
+	scene_enter();
+	first = scene_holding(scene_renewed(alice));
+	sim_group_replicate(the_group, 0, 1);
+	scene_fail_over(1);
+	sim_group_stop(the_group, 2, SIM_KEEPS_ALL, false);
+	sim_run(2 * S);
+	second = scene_lock(bob);
+	sim_unless_held(second);
+	ck_assert_int_eq(sim_acquire(second, 60000), 0);
+	sim_run(1500 * MS);
+	ck_assert_int_eq(sim_released(first), REDLOCK_OK);
+	ck_assert_int_eq(sim_heard(second, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+}
