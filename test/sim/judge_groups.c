@@ -88,6 +88,10 @@ void sim_groups_testified(struct sim_client *client, struct sim_group_link *link
 {
 	const struct sim_group *group = link->url->group;
 
+	if (group->epochs[said->views[0].epoch].generation <
+	    group->epochs[link->said[machine].views[0].epoch].generation) {
+		return; /* The machine has since answered as another witness. */
+	}
 	link->said[machine] = *said;
 	for (unsigned slot = 0; slot < group->slots; slot++) {
 		uint64_t epoch = said->views[slot].epoch;
@@ -157,7 +161,8 @@ static void check_listed_twice(const struct sim_client *client, unsigned node)
 	    client->changes.begun > 0 || client->lists[0].lists.nodes[1] != 0 ||
 	    sim->places[client->route[node]].url != second->url ||
 	    client->nodes[node].state != RLK_UP || first->tried_us == 0 ||
-	    first->generation != first->url->group->generation) {
+	    first->generation != first->url->group->generation ||
+	    second->generation != first->generation) {
 		return;
 	}
 	for (unsigned i = 0; i < first->url->group->machines; i++) {

@@ -70,6 +70,16 @@ TEST(a_minority_that_is_reset_does_not_lower_the_total)
 	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
 }
 
+TEST(one_sentinel_that_was_reset_does_not_make_a_client_forget_another)
+{
+	scene_group_new(SIM_SENTINEL, 3, 1)->count = 1;
+	scene_enter();
+	the_group->witnesses[2].up = false;
+	the_group->witnesses[0].knows[1] = the_group->witnesses[0].knows[2] = false;
+	sim_run(10 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_OK);
+}
+
 /* The name in the URL leads to a new Sentinel on @machine. */
 static void replace_sentinel(struct sim_url *url, unsigned listed, unsigned machine)
 {

@@ -279,12 +279,12 @@ bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_m
 
 /* ---- Removed witnesses ----------------------------------------------------------------------- */
 
-/* Have all other witnesses that answer stopped naming this one? */
+/* Have all other witnesses that answer stopped naming this one? A single Sentinel may only have
+ * been reset a moment ago. */
 static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witness *witness,
 			uint64_t now_us)
 {
-	bool has_others = false;
-	unsigned i;
+	unsigned i, others = 0;
 
 	if (witness->listed && now_us < witness->vouches_until_us) {
 		return false;
@@ -294,10 +294,10 @@ static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witnes
 			if (all->at[i]->answer <= witness->named) {
 				return false;
 			}
-			has_others = true;
+			others++;
 		}
 	}
-	return has_others;
+	return others >= rlk_quorum(all->fewest);
 }
 
 static struct rlk_witness *remove_disowned(struct rlk_witnesses *all, uint64_t now_us)
