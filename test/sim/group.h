@@ -113,6 +113,7 @@ struct sim_group_link {
 	 * the one before. */
 	unsigned host;
 	uint64_t tried_us, tried_former_us;
+	bool knows_process; /* Of the last one, from the Sentinels or a login. */
 };
 
 /* group.c: the servers. Slot i begins on machine i, in a term that is long past its guard. */

@@ -37,10 +37,12 @@ static void note_try(struct sim_group_link *link, const struct sim_epoch *epoch)
 		link->generation = epoch->generation;
 	}
 	if (link->host != epoch->host) {
-		link->tried_former_us = link->tried_us;
+		link->tried_former_us = link->knows_process ? link->tried_us : 0;
+		link->knows_process = false;
 	}
 	link->host = epoch->host;
 	link->tried_us = sim->now_us;
+	link->knows_process |= link->core.masters[0].process != 0;
 }
 
 static unsigned route_to_master(struct sim_conn *conn, const struct sim_place_use *place)

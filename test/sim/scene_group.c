@@ -293,6 +293,26 @@ TEST(a_client_that_returns_to_a_master_in_the_same_epoch_begins_a_new_term)
 	}
 }
 
+TEST(a_client_that_logs_in_to_another_process_needs_no_run_id_from_the_sentinels)
+{
+	scene_group(SIM_SENTINEL, 3);
+	for (unsigned i = 0; i < 3; i++) {
+		the_group->witnesses[i].blind_until_us = RLK_NEVER;
+	}
+	sim_client_pause(bob);
+	sim_run(20 * S);
+	scene_depose();
+	sim_run(TERM_GUARD_US);
+	sim_group_server(the_group, 0, 0)->data.term.epoch = the_group->epoch;
+	sim_group_pass_address(the_group, 0);
+	sim_client_pause(alice);
+	sim_group_settle(the_group);
+	sim_run(4 * S);
+	sim_client_resume(alice);
+	sim_run(2 * S);
+	ck_assert_int_eq(scene_try(alice), REDLOCK_ENOQUORUM);
+}
+
 TEST(fencing_tokens_rise_above_the_last_that_a_deposed_master_could_grant)
 {
 	uint64_t fence;

@@ -74,6 +74,9 @@ bool rlk_succession_claim(struct rlk_node *node, const struct rlk_enrolment *fou
 	}
 	if (known->former_until_us != 0) {
 		claim->not_before_us = asked_us(node, found, known->former_until_us);
+	} else if (conflict(process, known->process) && known->unbroken_until_us != 0) {
+		/* The Sentinels have not told the two processes apart. */
+		claim->not_before_us = asked_us(node, found, known->unbroken_until_us);
 	}
 	if (known->continues && known->process == process && known->born_us == found->born_us) {
 		claim->since_us = known->since_us;
@@ -98,4 +101,5 @@ void rlk_succession_logged_in(struct rlk_node *node, const struct rlk_enrolment 
 		.admitted = enrolment->term_admitted,
 	};
 	rlk_term_checked(node, true);
+	term->succession.unbroken_until_us = rlk_term_counts_until_us(term);
 }
