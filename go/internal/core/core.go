@@ -24,7 +24,7 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, fn257, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn364, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_admission_alarm, m.fn532, m.fn535, m.fn538, m.fn539, m.fn544, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn614, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._rlk_group_warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn746, m.fn747, m._on_retry, m._on_long_reply, m._on_reply, m.fn748, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn805, m._on_next, m.fn812, m.fn813, m._on_pong, m.fn814, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn832, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn871, m.fn868, m.fn869, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn912, m.fn913, m._on_greeted, m._on_subscribed, m.fn919, m.fn914, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1015, m.fn1017, m._on_changed, m._on_peeked, m.fn1031, m.fn1032, m.fn1033, m.fn1035, m.fn1036, m.fn1037, m._strcmp, m.fn1096, m.fn1127, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, fn257, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn364, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_admission_alarm, m.fn532, m.fn535, m.fn538, m.fn539, m.fn544, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn614, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn746, m.fn747, m._on_retry, m._on_long_reply, m._on_reply, m.fn748, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn805, m._on_next, m.fn812, m.fn813, m._on_pong, m.fn814, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn832, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn871, m.fn868, m.fn869, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn912, m.fn913, m._on_greeted, m._on_subscribed, m.fn919, m.fn914, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1015, m.fn1017, m._on_changed, m._on_peeked, m.fn1031, m.fn1032, m.fn1033, m.fn1035, m.fn1036, m.fn1037, m._strcmp, m.fn1096, m.fn1127, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
@@ -31976,65 +31976,86 @@ l0:
 		}
 	l7:
 		{
-			t33 := int64(load64(mem, uint32(v0+i32(1656))))
-			v11 = t33
-			if v11 == 0 {
-				goto l8
+			{
+				t33 := int64(load64(mem, uint32(v0+i32(1656))))
+				v11 = t33
+				if v11 != i64(0) {
+					goto l8
+				}
+				t34 := int64(load64(mem, uint32(v0+i32(1664))))
+				t35 := v5
+				v11 = t34
+				if t35 == v11 {
+					goto l9
+				}
+				if v5 == 0 {
+					goto l9
+				}
+				if v11 == 0 {
+					goto l9
+				}
+				t36 := int64(load64(mem, uint32(v0+i32(1696))))
+				v11 = t36
+				if v11 == 0 {
+					goto l9
+				}
 			}
-			t34 := int32(load32(mem, uint32(v0)))
-			v7 = t34
-			t35 := int32(load32(mem, uint64(uint32(v7))+4))
-			t36 := int32(load32(mem, uint32(v7)))
-			t37 := int32(load32(mem, uint32(t36)))
-			t38 := m.t0[uint(t37)].(func(int32) int64)(t35)
+		l8:
+			t37 := int32(load32(mem, uint32(v0)))
+			v7 = t37
+			t38 := int32(load32(mem, uint64(uint32(v7))+4))
+			t39 := int32(load32(mem, uint32(v7)))
+			t40 := int32(load32(mem, uint32(t39)))
+			t41 := m.t0[uint(t40)].(func(int32) int64)(t38)
 			mem = m.memory
-			v12 = t38
-			t39 := int64(load64(mem, uint64(uint32(v1))+16))
-			t40 := v2
-			v13 = t39
-			t41 := v13
+			v12 = t41
+			t42 := int64(load64(mem, uint64(uint32(v1))+16))
+			t43 := v2
+			v13 = t42
+			t44 := v13
 			v12 = v12 + i64(3000000)
 			v11 = v12 - v11
-			p42 := v11
+			p45 := v11
 			if uint64(v11) > uint64(v12) {
-				p42 = i64(0)
+				p45 = i64(0)
 			}
-			v11 = p42
-			t43 := int64(uint64(v11) / uint64(i64(1000)))
-			t44 := int32(load32(mem, uint32(v0)))
-			t45 := int64(load32(mem, uint32(t44+i32(12))))
-			t46 := int64(uint64(t43*t45) / uint64(i64(1000)))
-			v11 = t41 - (t46 + v11)
-			p47 := v11
+			v11 = p45
+			t46 := int64(uint64(v11) / uint64(i64(1000)))
+			t47 := int32(load32(mem, uint32(v0)))
+			t48 := int64(load32(mem, uint32(t47+i32(12))))
+			t49 := int64(uint64(t46*t48) / uint64(i64(1000)))
+			v11 = t44 - (t49 + v11)
+			p50 := v11
 			if uint64(v11) > uint64(v13) {
-				p47 = i64(0)
+				p50 = i64(0)
 			}
-			store64(mem, uint64(uint32(t40))+16, uint64(p47))
+			store64(mem, uint64(uint32(t43))+16, uint64(p50))
 		}
-	l8:
-		t48 := int32(mem[uint32(v0+i32(1704))])
-		if t48 == 0 {
+	l9:
+		t51 := int32(mem[uint32(v0+i32(1704))])
+		if t51 == 0 {
 			goto l6
 		}
-		t49 := int64(load64(mem, uint32(v0+i32(1664))))
-		if t49 != v5 {
+		t52 := int64(load64(mem, uint32(v0+i32(1664))))
+		if t52 != v5 {
 			goto l6
 		}
-		t50 := int64(load64(mem, uint32(v0+i32(1672))))
-		t51 := int64(load64(mem, uint64(uint32(v1))+24))
-		if t50 != t51 {
+		t53 := int64(load64(mem, uint32(v0+i32(1672))))
+		t54 := int64(load64(mem, uint64(uint32(v1))+24))
+		if t53 != t54 {
 			goto l6
 		}
-		t52 := int64(load64(mem, uint32(v0+i32(1680))))
-		store64(mem, uint64(uint32(v2))+24, uint64(t52))
-		t53 := int32(mem[uint32(v0+i32(1688))])
-		mem[uint64(uint32(v2))+32] = byte(t53)
+		t55 := int64(load64(mem, uint32(v0+i32(1680))))
+		store64(mem, uint64(uint32(v2))+24, uint64(t55))
+		t56 := int32(mem[uint32(v0+i32(1688))])
+		mem[uint64(uint32(v2))+32] = byte(t56)
 	}
 l6:
 	return v9 ^ i32(1)
 }
 func (m *Module) _rlk_succession_logged_in(v0, v1 int32) {
 	var v2, v3 int64
+	var v4 int32
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+14])
@@ -32052,7 +32073,8 @@ l0:
 	t3 := int32(mem[uint64(uint32(v1))+168])
 	v1 = t3
 	mem[uint32(v0+i32(1704))] = byte(i32(0))
-	store64(mem, uint32(v0+i32(1696)), uint64(i64(0)))
+	v4 = v0 + i32(1696)
+	store64(mem, uint32(v4), uint64(i64(0)))
 	mem[uint32(v0+i32(1688))] = byte(v1)
 	store64(mem, uint32(v0+i32(1680)), uint64(v3))
 	store64(mem, uint32(v0+i32(1672)), uint64(v2))
@@ -32060,6 +32082,18 @@ l0:
 	t4 := int64(load64(mem, uint32(v0+i32(1592))))
 	store64(mem, uint32(v0+i32(1664)), uint64(t4))
 	m._rlk_term_checked(v0, i32(1))
+	mem = m.memory
+	t5 := int64(load64(mem, uint32(v0+i32(1600))))
+	t6 := v4
+	v2 = t5
+	t7 := int64(load64(mem, uint32(v0+i32(1584))))
+	t8 := v2
+	v3 = t7
+	p9 := v3
+	if uint64(v2) < uint64(v3) {
+		p9 = t8
+	}
+	store64(mem, uint32(t6), uint64(p9))
 }
 func (m *Module) _rlk_term_wake(v0 int32) {
 	var v1 int32
@@ -33852,7 +33886,7 @@ l1:
 	return v5 & i32(1)
 }
 func (m *Module) _rlk_witnesses_review(v0 int32, v1 int64) int32 {
-	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15, v16 int32
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14, v15 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
 	m.___stack_pointer = v2
@@ -33871,209 +33905,198 @@ func (m *Module) _rlk_witnesses_review(v0 int32, v1 int64) int32 {
 		v6 = t4
 		if v6 == 0 {
 			if uint32(v4) > uint32(int32(uint32(v5)>>1)) {
-				goto l16
+				goto l15
 			}
 			if uint32(v4) < uint32(v3) {
-				goto l17
+				goto l16
 			}
-		l16:
+		l15:
 			store32(mem, uint64(uint32(v0))+12, uint32(v3))
-		l17:
-			v10 = i32(0)
-			v16 = i32(0)
-			goto l15
+		l16:
+			v12 = i32(0)
+			v14 = i32(0)
+			goto l14
 		}
 		v7 = v0 + i32(36)
-		v8 = v6 + i32(-1)
-		v9 = i32(0)
-	l9:
+		v8 = i32(0)
+	l8:
 		{
-			v10 = i32(0)
+			v9 = i32(0)
 			{
-				t5 := int32(load32(mem, uint32(v0+v9<<2+i32(36))))
-				v11 = t5
-				t6 := int32(mem[uint64(uint32(v11))+565])
+				t5 := int32(load32(mem, uint32(v0+v8<<2+i32(36))))
+				v10 = t5
+				t6 := int32(mem[uint64(uint32(v10))+565])
 				if t6 != 0 {
 					goto l1
 				}
-				t7 := int32(load32(mem, uint32(v11+i32(828))))
-				v10 = t7
+				t7 := int32(load32(mem, uint32(v10+i32(828))))
+				v9 = t7
 			}
 		l1:
 			;
 			var p8 int32
-			if uint32(v5) > uint32(v10) {
+			if uint32(v5) > uint32(v9) {
 				p8 = 1
 			}
-			v12 = p8
+			v11 = p8
 			{
 				{
 					{
-						t9 := int32(mem[uint64(uint32(v11))+564])
+						t9 := int32(mem[uint64(uint32(v10))+564])
 						if t9 == 0 {
 							goto l2
 						}
-						t10 := int64(load64(mem, uint64(uint32(v11))+2920))
+						t10 := int64(load64(mem, uint64(uint32(v10))+2920))
 						if uint64(t10) > uint64(v1) {
 							goto l3
 						}
 					}
 				l2:
-					v13 = i32(0)
-					v14 = i32(0)
+					v12 = i32(0)
+					v13 = v7
+					v14 = v6
 				l5:
-					v15 = v7 + v13<<2
-				l7:
 					{
-						{
-							t11 := int32(load32(mem, uint32(v15)))
-							v16 = t11
-							if v16 == v11 {
-								goto l4
-							}
-							t12 := int64(load64(mem, uint64(uint32(v16))+2920))
-							if uint64(t12) <= uint64(v1) {
-								goto l4
-							}
-							t13 := int32(mem[uint64(uint32(v16))+565])
-							if t13 != 0 {
-								goto l4
-							}
-							t14 := int64(load64(mem, uint64(uint32(v16))+2928))
-							t15 := int64(load64(mem, uint64(uint32(v11))+2936))
-							if uint64(t14) <= uint64(t15) {
-								goto l3
-							}
-							v14 = i32(1)
-							var p16 int32
-							if v8 != v13 {
-								p16 = 1
-							}
-							v15 = p16
-							v13 = v13 + i32(1)
-							if v15 != 0 {
-								goto l5
-							}
-							mem[uint32(v2+v9)] = byte(i32(1))
-							goto l6
+						t11 := int32(load32(mem, uint32(v13)))
+						v15 = t11
+						if v15 == v10 {
+							goto l4
 						}
-					l4:
-						v15 = v15 + i32(4)
-						t17 := v6
-						v13 = v13 + i32(1)
-						if t17 != v13 {
-							goto l7
+						t12 := int64(load64(mem, uint64(uint32(v15))+2920))
+						if uint64(t12) <= uint64(v1) {
+							goto l4
 						}
+						t13 := int32(mem[uint64(uint32(v15))+565])
+						if t13 != 0 {
+							goto l4
+						}
+						t14 := int64(load64(mem, uint64(uint32(v15))+2928))
+						t15 := int64(load64(mem, uint64(uint32(v10))+2936))
+						if uint64(t14) <= uint64(t15) {
+							goto l3
+						}
+						v12 = v12 + i32(1)
 					}
-					t18 := v2 + v9
-					v15 = v14 & i32(1)
-					mem[uint32(t18)] = byte(v15)
-					if v15 == 0 {
-						goto l8
+				l4:
+					v13 = v13 + i32(4)
+					v14 = v14 + i32(-1)
+					if v14 != 0 {
+						goto l5
 					}
-					goto l6
+					t16 := int32(load32(mem, uint64(uint32(v0))+8))
+					t17 := v2 + v8
+					var p18 int32
+					if uint32(v12) > uint32(int32(uint32(t16)>>1)) {
+						p18 = 1
+					}
+					v13 = p18
+					mem[uint32(t17)] = byte(v13)
+					if v13 == 0 {
+						goto l6
+					}
+					goto l7
 				}
 			l3:
-				mem[uint32(v2+v9)] = byte(i32(0))
-			l8:
-				p19 := v10
-				if uint32(v3) > uint32(v10) {
+				mem[uint32(v2+v8)] = byte(i32(0))
+			l6:
+				p19 := v9
+				if uint32(v3) > uint32(v9) {
 					p19 = v3
 				}
 				v3 = p19
 			}
-		l6:
-			p20 := v10
-			if v12 != 0 {
+		l7:
+			p20 := v9
+			if v11 != 0 {
 				p20 = v5
 			}
 			v5 = p20
-			v9 = v9 + i32(1)
-			if v9 != v6 {
-				goto l9
+			v8 = v8 + i32(1)
+			if v8 != v6 {
+				goto l8
 			}
 		}
 		store32(mem, uint64(uint32(v0))+12, uint32(v5))
 		if uint32(v4) > uint32(int32(uint32(v5)>>1)) {
+			goto l9
+		}
+		v12 = i32(0)
+		if uint32(v4) < uint32(v3) {
 			goto l10
 		}
-		v10 = i32(0)
-		if uint32(v4) < uint32(v3) {
-			goto l11
-		}
-	l10:
+	l9:
 		store32(mem, uint64(uint32(v0))+12, uint32(v3))
-		v15 = v0 + i32(36)
-		v10 = i32(0)
-		v13 = i32(0)
-	l13:
+		v13 = v0 + i32(36)
+		v12 = i32(0)
+		v15 = i32(0)
+	l12:
 		{
 			{
-				t21 := int32(mem[uint32(v2+v13)])
+				t21 := int32(mem[uint32(v2+v15)])
 				if t21 == 0 {
-					goto l12
+					goto l11
 				}
-				t22 := int32(load32(mem, uint32(v15)))
+				t22 := int32(load32(mem, uint32(v13)))
 				memory_zero(mem, uint32(t22+i32(784)), uint32(i32(2144)))
-				t23 := int32(load32(mem, uint32(v15)))
-				t24 := v10
-				v16 = t23
-				t25 := int32(mem[uint64(uint32(v16))+564])
-				p26 := v16
+				t23 := int32(load32(mem, uint32(v13)))
+				t24 := v12
+				v14 = t23
+				t25 := int32(mem[uint64(uint32(v14))+564])
+				p26 := v14
 				if t25 != 0 {
 					p26 = t24
 				}
-				v10 = p26
-				t27 := int32(mem[uint64(uint32(v16))+565])
+				v12 = p26
+				t27 := int32(mem[uint64(uint32(v14))+565])
 				if t27 == 0 {
-					goto l12
+					goto l11
 				}
-				t28 := int32(load32(mem, uint64(uint32(v16))+568))
+				t28 := int32(load32(mem, uint64(uint32(v14))+568))
 				if t28 == 0 {
-					goto l12
+					goto l11
 				}
 				t29 := int32(mem[uint64(uint32(v0))+1912])
 				if t29 == 0 {
-					goto l12
+					goto l11
 				}
-				store32(mem, uint32(v16+i32(3528)), uint32(i32(0)))
+				store32(mem, uint32(v14+i32(3528)), uint32(i32(0)))
 			}
-		l12:
-			v15 = v15 + i32(4)
-			v13 = v13 + i32(1)
+		l11:
+			v13 = v13 + i32(4)
+			v15 = v15 + i32(1)
 			t30 := int32(load32(mem, uint64(uint32(v0))+32))
-			t31 := v13
+			t31 := v15
 			v6 = t30
 			if uint32(t31) < uint32(v6) {
-				goto l13
+				goto l12
 			}
 		}
-	l11:
+	l10:
 		if v6 != 0 {
-			goto l14
+			goto l13
 		}
-		v16 = i32(0)
-		goto l15
+		v14 = i32(0)
+		goto l14
 	}
-l14:
-	v15 = v0 + i32(36)
-	v16 = i32(0)
-l19:
-	v13 = i32(0)
+l13:
+	v13 = v0 + i32(36)
+	v14 = i32(0)
+l18:
+	v15 = i32(0)
 	{
-		t32 := int32(load32(mem, uint32(v15)))
-		v11 = t32
-		t33 := int64(load64(mem, uint64(uint32(v11))+2920))
+		t32 := int32(load32(mem, uint32(v13)))
+		v10 = t32
+		t33 := int64(load64(mem, uint64(uint32(v10))+2920))
 		if uint64(t33) <= uint64(v1) {
-			goto l18
+			goto l17
 		}
-		v13 = i32(0)
-		t34 := int32(mem[uint64(uint32(v11))+565])
+		v15 = i32(0)
+		t34 := int32(mem[uint64(uint32(v10))+565])
 		if t34 != 0 {
-			goto l18
+			goto l17
 		}
-		t35 := int32(load32(mem, uint32(v11+i32(3528))))
-		t36 := int32(load32(mem, uint32(v11+i32(3244))))
+		t35 := int32(load32(mem, uint32(v10+i32(3528))))
+		t36 := int32(load32(mem, uint32(v10+i32(3244))))
 		var p37 int32
 		if t36 == 0 {
 			p37 = 1
@@ -34082,26 +34105,26 @@ l19:
 		if uint32(t35) > uint32(p37) {
 			p38 = 1
 		}
-		v13 = p38
+		v15 = p38
 	}
-l18:
-	v15 = v15 + i32(4)
-	v16 = v16 + v13
+l17:
+	v13 = v13 + i32(4)
+	v14 = v14 + v15
 	v6 = v6 + i32(-1)
 	if v6 != 0 {
-		goto l19
+		goto l18
 	}
-l15:
+l14:
 	t39 := int32(load32(mem, uint64(uint32(v0))+12))
 	t40 := v0
-	v15 = t39
-	p41 := v16
-	if uint32(v15) > uint32(v16) {
-		p41 = v15
+	v13 = t39
+	p41 := v14
+	if uint32(v13) > uint32(v14) {
+		p41 = v13
 	}
 	store32(mem, uint64(uint32(t40))+16, uint32(p41))
 	m.___stack_pointer = v2 + i32(208)
-	return v10
+	return v12
 }
 func (m *Module) _rlk_guard_born_us(v0, v1 int32) int64 {
 	var v2, v3 int64
@@ -55667,7 +55690,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										}
 										v16 = p80
 										t81 := int32(load32(mem, uint64(uint32(v17))+60))
-										v1 = t81 + i32(344)
+										v1 = t81 + i32(1560)
 										t82 := int32(load32(mem, uint64(uint32(v3))+368))
 										v10 = t82
 										v8 = i32(0)
@@ -55678,124 +55701,128 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 												if i32_shr_u(v10, v8)&i32(1) == 0 {
 													goto l25
 												}
-												t83 := int64(load64(mem, uint32(v1+i32(-280))))
-												if uint64(t83) > uint64(v16) {
+												t83 := int32(load32(mem, uint32(v1)))
+												if t83 != 0 {
+													goto l25
+												}
+												t84 := int64(load64(mem, uint32(v1+i32(-1496))))
+												if uint64(t84) > uint64(v16) {
 													goto l26
 												}
 											}
 										l25:
 											{
-												t84 := int32(load32(mem, uint32(v1+i32(-336))))
-												if t84 != i32(1) {
+												t85 := int32(load32(mem, uint32(v1+i32(-1552))))
+												if t85 != i32(1) {
 													goto l27
 												}
-												t85 := int64(load64(mem, uint32(v1)))
-												if t85 == 0 {
+												t86 := int64(load64(mem, uint32(v1+i32(-1216))))
+												if t86 == 0 {
 													goto l26
 												}
 											}
 										l27:
 											v1 = v1 + i32(1760)
 											v8 = v8 + i32(1)
-											var p86 int32
+											var p87 int32
 											if uint32(v8) < uint32(v13) {
-												p86 = 1
+												p87 = 1
 											}
-											v12 = p86
+											v12 = p87
 											if v13 != v8 {
 												goto l28
 											}
 										}
 									l26:
-										p87 := i64(0)
+										p88 := i64(0)
 										if v12&i32(1) != 0 {
-											p87 = v19
+											p88 = v19
 										}
-										v19 = p87
+										v19 = p88
 									}
 								l24:
 									v1 = v3 + i32(392)
-									t88 := int32(mem[uint32(v1)])
-									t89 := int64(load64(mem, uint32(v5)))
-									t90 := v1
-									v7 = t89
-									t91 := int64(load64(mem, uint64(uint32(v3))+384))
-									t92 := v7
-									v16 = t91
-									t93 := int64(load32(mem, uint32(v17+i32(16))))
-									v6 = v16 + t93*i64(1000)
-									p94 := v6
+									t89 := int32(mem[uint32(v1)])
+									t90 := int64(load64(mem, uint32(v5)))
+									t91 := v1
+									v7 = t90
+									t92 := int64(load64(mem, uint64(uint32(v3))+384))
+									t93 := v7
+									v16 = t92
+									t94 := int64(load32(mem, uint32(v17+i32(16))))
+									v6 = v16 + t94*i64(1000)
+									p95 := v6
 									if uint64(v6) < uint64(v16) {
-										p94 = i64(-1)
-									}
-									v6 = p94
-									v19 = v6 + v19
-									p95 := v19
-									if uint64(v19) < uint64(v6) {
 										p95 = i64(-1)
 									}
-									var p96 int32
-									if uint64(t92) >= uint64(p95) {
-										p96 = 1
+									v6 = p95
+									v19 = v6 + v19
+									p96 := v19
+									if uint64(v19) < uint64(v6) {
+										p96 = i64(-1)
 									}
-									mem[uint32(t90)] = byte(t88 | p96)
+									var p97 int32
+									if uint64(t93) >= uint64(p96) {
+										p97 = 1
+									}
+									mem[uint32(t91)] = byte(t89 | p97)
 									v18 = i32(0)
-									t97 := int64(load32(mem, uint32(v15+i32(16))))
-									t98 := v7
-									v19 = v16 + t97*i64(1000)
-									p99 := v19
+									t98 := int64(load32(mem, uint32(v15+i32(16))))
+									t99 := v7
+									v19 = v16 + t98*i64(1000)
+									p100 := v19
 									if uint64(v19) < uint64(v16) {
-										p99 = i64(-1)
+										p100 = i64(-1)
 									}
-									if uint64(t98) < uint64(p99) {
+									if uint64(t99) < uint64(p100) {
 										goto l29
 									}
 									{
-										t100 := int32(mem[uint64(uint32(v2))+16])
-										if t100 != 0 {
+										t101 := int32(mem[uint64(uint32(v2))+16])
+										if t101 != 0 {
 											goto l30
 										}
 										v16 = v23 - v22
-										p101 := v16
+										p102 := v16
 										if uint64(v16) > uint64(v23) {
-											p101 = i64(0)
+											p102 = i64(0)
 										}
-										if uint64(p101) <= uint64(v20*i64(1000)+v25+i64(2000)) {
+										if uint64(p102) <= uint64(v20*i64(1000)+v25+i64(2000)) {
 											goto l29
 										}
 									}
 								l30:
 									{
 										{
-											t102 := int32(load32(mem, uint64(uint32(v17))+84))
+											t103 := int32(load32(mem, uint64(uint32(v17))+84))
 											v10 = v24 & v11
-											v1 = t102 & v10
+											v1 = t103 & v10
 											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t103 := int32(mem[uint32(v17+i32(92))])
-											t104 := v1
-											v8 = t103
-											if uint32(t104) < uint32(v8) {
+											t104 := int32(mem[uint32(v17+i32(92))])
+											t105 := v1
+											v8 = t104
+											if uint32(t105) < uint32(v8) {
 												goto l31
 											}
-											t105 := int32(load32(mem, uint32(v17+i32(88))))
-											v13 = t105
+											t106 := int32(load32(mem, uint32(v17+i32(88))))
+											v13 = t106
 											if v13 == 0 {
 												goto l32
 											}
 											v13 = v13 & v10
 											v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
 											v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-											t106 := int32(mem[uint32(v17+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t106) {
+											t107 := int32(mem[uint32(v17+i32(93))])
+											if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t107) {
 												goto l32
 											}
 										}
 									l31:
 										{
-											t107 := int32(load32(mem, uint64(uint32(v2))+96))
-											if t107 == 0 {
+											t108 := int32(load32(mem, uint64(uint32(v2))+96))
+											if t108 == 0 {
 												goto l33
 											}
 											v1 = v0 + i32(136)
@@ -55803,32 +55830,32 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										l36:
 											{
 												{
-													t108 := int32(mem[uint32(v1+i32(-30))])
-													if t108 == 0 {
+													t109 := int32(mem[uint32(v1+i32(-30))])
+													if t109 == 0 {
 														goto l34
 													}
-													t109 := m._is_ours(v2, v8)
+													t110 := m._is_ours(v2, v8)
 													mem = m.memory
-													if t109 != 0 {
+													if t110 != 0 {
 														goto l34
 													}
 													{
-														t110 := int32(load32(mem, uint32(v1+i32(-4))))
-														v13 = t110
-														t111 := int32(load32(mem, uint32(v2)))
-														t112 := v13
-														v12 = t111
-														t113 := int32(load32(mem, uint32(v12+i32(108))))
-														if t112 == t113 {
-															t115 := v1
-															t116 := v12 + i32(112)
-															p114 := i32(256)
+														t111 := int32(load32(mem, uint32(v1+i32(-4))))
+														v13 = t111
+														t112 := int32(load32(mem, uint32(v2)))
+														t113 := v13
+														v12 = t112
+														t114 := int32(load32(mem, uint32(v12+i32(108))))
+														if t113 == t114 {
+															t116 := v1
+															t117 := v12 + i32(112)
+															p115 := i32(256)
 															if uint32(v13) < uint32(i32(256)) {
-																p114 = v13
+																p115 = v13
 															}
-															t117 := m._memcmp(t115, t116, p114)
+															t118 := m._memcmp(t116, t117, p115)
 															mem = m.memory
-															if t117 == 0 {
+															if t118 == 0 {
 																goto l34
 															}
 															v18 = i32(0)
@@ -55841,35 +55868,35 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 											l34:
 												v1 = v1 + i32(288)
 												v8 = v8 + i32(1)
-												t118 := int32(load32(mem, uint64(uint32(v2))+96))
-												if uint32(v8) < uint32(t118) {
+												t119 := int32(load32(mem, uint64(uint32(v2))+96))
+												if uint32(v8) < uint32(t119) {
 													goto l36
 												}
 											}
-											t119 := int32(load32(mem, uint64(uint32(v2))+36))
-											v17 = t119
-											t120 := int32(load32(mem, uint64(uint32(v17))+84))
-											v1 = t120 & v10
+											t120 := int32(load32(mem, uint64(uint32(v2))+36))
+											v17 = t120
+											t121 := int32(load32(mem, uint64(uint32(v17))+84))
+											v1 = t121 & v10
 											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
 											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t121 := int32(mem[uint32(v17+i32(92))])
-											v8 = t121
+											t122 := int32(mem[uint32(v17+i32(92))])
+											v8 = t122
 										}
 									l33:
 										if uint32(v1) >= uint32(v8) {
 											goto l32
 										}
-										t122 := int32(load32(mem, uint32(v17+i32(88))))
-										v1 = t122
+										t123 := int32(load32(mem, uint32(v17+i32(88))))
+										v1 = t123
 										if v1 == 0 {
 											goto l29
 										}
 										v1 = v1 & v10
 										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-										t123 := int32(mem[uint32(v17+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t123) {
+										t124 := int32(mem[uint32(v17+i32(93))])
+										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t124) {
 											goto l29
 										}
 									}
@@ -55878,95 +55905,95 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 									goto l29
 								}
 							l2:
-								t124 := int32(load32(mem, uint64(uint32(v3))+32))
-								v14 = t124
+								t125 := int32(load32(mem, uint64(uint32(v3))+32))
+								v14 = t125
 								v21 = v3 + i32(82)
-								t125 := int32(mem[uint32(v21)])
-								if t125 == 0 {
+								t126 := int32(mem[uint32(v21)])
+								if t126 == 0 {
 									goto l19
 								}
 							}
 						l20:
 							{
-								t126 := int32(load32(mem, uint32(v3+i32(368))))
-								t127 := m._rlk_holder_witnesses(v9)
+								t127 := int32(load32(mem, uint32(v3+i32(368))))
+								t128 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
-								if t126&t127 != 0 {
+								if t127&t128 != 0 {
 									goto l37
 								}
-								t128 := m._rlk_holder_may_hold(v9, i32(0))
+								t129 := m._rlk_holder_may_hold(v9, i32(0))
 								mem = m.memory
-								if t128 == 0 {
+								if t129 == 0 {
 									goto l37
 								}
-								t129 := m._has_lasting_candidate(v2)
+								t130 := m._has_lasting_candidate(v2)
 								mem = m.memory
-								v1 = t129
+								v1 = t130
 								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
 								v8 = v3 + i32(393)
-								t130 := int32(mem[uint32(v8)])
-								mem[uint32(v8)] = byte(v1 | t130)
+								t131 := int32(mem[uint32(v8)])
+								mem[uint32(v8)] = byte(v1 | t131)
 								v26 = v14 + i32(168)
-								t131 := int32(mem[uint32(v26)])
-								var p132 int32
-								if t131 != i32(0) {
-									p132 = 1
+								t132 := int32(mem[uint32(v26)])
+								var p133 int32
+								if t132 != i32(0) {
+									p133 = 1
 								}
-								v24 = p132
+								v24 = p133
 								v15 = i32(1)
 								goto l38
 							}
 						l37:
 							v18 = i32(3)
-							t133 := int32(mem[uint32(v3+i32(392))])
-							if t133 != 0 {
+							t134 := int32(mem[uint32(v3+i32(392))])
+							if t134 != 0 {
 								goto l29
 							}
-							t134 := int64(load64(mem, uint64(uint32(v2))+8))
-							v16 = t134
-							t135 := int64(load64(mem, uint32(v3+i32(376))))
-							v19 = v16 - t135
-							p136 := v19
+							t135 := int64(load64(mem, uint64(uint32(v2))+8))
+							v16 = t135
+							t136 := int64(load64(mem, uint32(v3+i32(376))))
+							v19 = v16 - t136
+							p137 := v19
 							if uint64(v19) > uint64(v16) {
-								p136 = i64(0)
+								p137 = i64(0)
 							}
-							t137 := int32(load32(mem, uint32(v2)))
-							t138 := int32(load32(mem, uint64(uint32(t137))+32))
-							t139 := int64(load32(mem, uint32(t138+i32(84))))
-							if uint64(p136) >= uint64(int64(uint64(t139*i64(1000))>>1)) {
+							t138 := int32(load32(mem, uint32(v2)))
+							t139 := int32(load32(mem, uint64(uint32(t138))+32))
+							t140 := int64(load32(mem, uint32(t139+i32(84))))
+							if uint64(p137) >= uint64(int64(uint64(t140*i64(1000))>>1)) {
 								goto l29
 							}
-							t140 := int32(mem[uint32(v3+i32(393))])
-							if t140 == 0 {
+							t141 := int32(mem[uint32(v3+i32(393))])
+							if t141 == 0 {
 								goto l19
 							}
-							t141 := m._has_lasting_candidate(v2)
+							t142 := m._has_lasting_candidate(v2)
 							mem = m.memory
-							if t141 != 0 {
+							if t142 != 0 {
 								goto l19
 							}
 						}
 					l29:
 						v26 = v14 + i32(168)
-						t142 := int32(mem[uint32(v26)])
-						var p143 int32
-						if t142 != i32(0) {
-							p143 = 1
+						t143 := int32(mem[uint32(v26)])
+						var p144 int32
+						if t143 != i32(0) {
+							p144 = 1
 						}
-						v24 = p143
+						v24 = p144
 						goto l39
 					}
 				l19:
-					t144 := m._seek_rival(v3, v2)
+					t145 := m._seek_rival(v3, v2)
 					mem = m.memory
-					v18 = t144
+					v18 = t145
 					v26 = v14 + i32(168)
-					t145 := int32(mem[uint32(v26)])
-					var p146 int32
-					if t145 != i32(0) {
-						p146 = 1
+					t146 := int32(mem[uint32(v26)])
+					var p147 int32
+					if t146 != i32(0) {
+						p147 = 1
 					}
-					v24 = p146
+					v24 = p147
 					v15 = i32(1)
 					if v18 != i32(1) {
 						goto l39
@@ -55978,22 +56005,22 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				goto l40
 			l39:
 				v15 = i32(0)
-				t147 := int32(mem[uint32(v21)])
-				var p148 int32
-				if t147 != i32(0) {
-					p148 = 1
+				t148 := int32(mem[uint32(v21)])
+				var p149 int32
+				if t148 != i32(0) {
+					p149 = 1
 				}
-				v11 = p148
+				v11 = p149
 			}
 		l40:
-			t149 := int32(load32(mem, uint64(uint32(v2))+36))
-			v17 = t149
-			t150 := m._rlk_holder_witnesses(v9)
+			t150 := int32(load32(mem, uint64(uint32(v2))+36))
+			v17 = t150
+			t151 := m._rlk_holder_witnesses(v9)
 			mem = m.memory
-			v9 = t150
+			v9 = t151
 			{
-				t151 := int32(load32(mem, uint64(uint32(v2))+96))
-				v8 = t151
+				t152 := int32(load32(mem, uint64(uint32(v2))+96))
+				v8 = t152
 				if v8 != 0 {
 					goto l41
 				}
@@ -56016,27 +56043,27 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 		l48:
 			v13 = i32(0)
 			{
-				t152 := int32(mem[uint32(v1+i32(-288))])
-				if t152 == 0 {
+				t153 := int32(mem[uint32(v1+i32(-288))])
+				if t153 == 0 {
 					goto l45
 				}
-				t153 := int32(mem[uint32(v1+i32(-283))])
-				v13 = t153
+				t154 := int32(mem[uint32(v1+i32(-283))])
+				v13 = t154
 			}
 		l45:
 			v13 = i32_shl(v13, v8) | v12
 			{
 				{
-					t154 := int32(mem[uint32(v1)])
-					if t154 != 0 {
+					t155 := int32(mem[uint32(v1)])
+					if t155 != 0 {
 						goto l46
 					}
 					v12 = i32(0)
 					goto l47
 				}
 			l46:
-				t155 := int32(mem[uint32(v1+i32(5))])
-				v12 = t155
+				t156 := int32(mem[uint32(v1+i32(5))])
+				v12 = t156
 			}
 		l47:
 			v1 = v1 + i32(576)
@@ -56052,16 +56079,16 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			{
 				{
 					v1 = v2 + v8*i32(288)
-					t156 := int32(mem[uint32(v1+i32(132))])
-					if t156 != 0 {
+					t157 := int32(mem[uint32(v1+i32(132))])
+					if t157 != 0 {
 						goto l49
 					}
 					v1 = i32(0)
 					goto l50
 				}
 			l49:
-				t157 := int32(mem[uint32(v1+i32(137))])
-				v1 = t157
+				t158 := int32(mem[uint32(v1+i32(137))])
+				v1 = t158
 			}
 		l50:
 			v12 = i32_shl(v1, v8) | v12
@@ -56069,49 +56096,49 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			{
 				{
 					{
-						t158 := int32(load32(mem, uint64(uint32(v17))+84))
-						v8 = t158
+						t159 := int32(load32(mem, uint64(uint32(v17))+84))
+						v8 = t159
 						v1 = v8 & v9
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t159 := int32(mem[uint32(v17+i32(92))])
-						t160 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t159
-						if uint32(t160) < uint32(v1) {
+						t160 := int32(mem[uint32(v17+i32(92))])
+						t161 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t160
+						if uint32(t161) < uint32(v1) {
 							goto l51
 						}
-						t161 := int32(load32(mem, uint32(v17+i32(88))))
-						v13 = t161
+						t162 := int32(load32(mem, uint32(v17+i32(88))))
+						v13 = t162
 						if v13 == 0 {
 							goto l52
 						}
 						v13 = v13 & v9
 						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
 						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-						t162 := int32(mem[uint32(v17+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t162) {
+						t163 := int32(mem[uint32(v17+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t163) {
 							goto l52
 						}
 					}
 				l51:
-					t163 := v8
+					t164 := v8
 					v13 = v12 | v9
-					v8 = t163 & v13
+					v8 = t164 & v13
 					v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
 					v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
 					if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
 						goto l52
 					}
-					t164 := int32(load32(mem, uint32(v17+i32(88))))
-					v1 = t164
+					t165 := int32(load32(mem, uint32(v17+i32(88))))
+					v1 = t165
 					if v1 == 0 {
 						goto l53
 					}
 					v1 = v1 & v13
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t165 := int32(mem[uint32(v17+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t165) {
+					t166 := int32(mem[uint32(v17+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t166) {
 						goto l53
 					}
 				}
@@ -56119,42 +56146,42 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				v16 = i64(-1)
 				goto l54
 			l53:
-				t166 := int64(load64(mem, uint64(uint32(v3))+72))
-				v16 = t166
+				t167 := int64(load64(mem, uint64(uint32(v3))+72))
+				v16 = t167
 				if v16 != i64(-1) {
 					goto l55
 				}
-				t167 := int64(load64(mem, uint32(v5)))
-				v16 = t167
+				t168 := int64(load64(mem, uint32(v5)))
+				v16 = t168
 			}
 		l54:
 			store64(mem, uint64(uint32(v3))+72, uint64(v16))
 		l55:
 			v1 = i32(1)
 			{
-				t168 := int64(load64(mem, uint32(v5)))
-				t169 := v15
-				v19 = t168
+				t169 := int64(load64(mem, uint32(v5)))
+				t170 := v15
+				v19 = t169
 				v16 = v19 - v16
-				p170 := v16
+				p171 := v16
 				if uint64(v16) > uint64(v19) {
-					p170 = i64(0)
+					p171 = i64(0)
 				}
-				t171 := int64(load32(mem, uint32(v17+i32(16))))
-				var p172 int32
-				if uint64(p170) >= uint64(t171*i64(1000)) {
-					p172 = 1
+				t172 := int64(load32(mem, uint32(v17+i32(16))))
+				var p173 int32
+				if uint64(p171) >= uint64(t172*i64(1000)) {
+					p173 = 1
 				}
-				v8 = p172 & v11
-				if t169|v8 != 0 {
+				v8 = p173 & v11
+				if t170|v8 != 0 {
 					goto l56
 				}
-				t173 := v24
-				var p174 int32
+				t174 := v24
+				var p175 int32
 				if v18 != i32(3) {
-					p174 = 1
+					p175 = 1
 				}
-				v1 = t173 & p174
+				v1 = t174 & p175
 			}
 		l56:
 			{
@@ -56163,42 +56190,42 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 						goto l57
 					}
 					{
-						t175 := int32(load32(mem, uint64(uint32(v3))+32))
-						v13 = t175
-						t176 := int32(mem[uint64(uint32(v13))+228])
-						if t176 != i32(3) {
+						t176 := int32(load32(mem, uint64(uint32(v3))+32))
+						v13 = t176
+						t177 := int32(mem[uint64(uint32(v13))+228])
+						if t177 != i32(3) {
 							goto l58
 						}
-						t177 := int32(mem[uint32(v13+i32(169))])
-						if t177 != i32(251) {
+						t178 := int32(mem[uint32(v13+i32(169))])
+						if t178 != i32(251) {
 							goto l58
 						}
-						t178 := int32(mem[uint32(v21)])
-						if t178 == 0 {
+						t179 := int32(mem[uint32(v21)])
+						if t179 == 0 {
 							goto l58
 						}
-						t179 := int32(load32(mem, uint64(uint32(v13))+216))
-						v13 = t179
-						t180 := int32(load32(mem, uint64(uint32(v13))+84))
-						t181 := int32(load32(mem, uint32(v3+i32(372))))
-						v10 = t181
-						v12 = t180 & v10
+						t180 := int32(load32(mem, uint64(uint32(v13))+216))
+						v13 = t180
+						t181 := int32(load32(mem, uint64(uint32(v13))+84))
+						t182 := int32(load32(mem, uint32(v3+i32(372))))
+						v10 = t182
+						v12 = t181 & v10
 						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
 						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-						t182 := int32(mem[uint32(v13+i32(92))])
-						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t182) {
+						t183 := int32(mem[uint32(v13+i32(92))])
+						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t183) {
 							goto l58
 						}
-						t183 := int32(load32(mem, uint32(v13+i32(88))))
-						v12 = t183
+						t184 := int32(load32(mem, uint32(v13+i32(88))))
+						v12 = t184
 						if v12 == 0 {
 							goto l59
 						}
 						v12 = v12 & v10
 						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
 						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-						t184 := int32(mem[uint32(v13+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t184) {
+						t185 := int32(mem[uint32(v13+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t185) {
 							goto l59
 						}
 					}
@@ -56235,20 +56262,20 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 					}
 					goto l63
 				l64:
-					t186 := v4
-					p185 := v5
+					t187 := v4
+					p186 := v5
 					if v24 != 0 {
-						p185 = v4
+						p186 = v4
 					}
-					t187 := int64(load64(mem, uint32(p185)))
-					store64(mem, uint32(t186), uint64(t187))
+					t188 := int64(load64(mem, uint32(p186)))
+					store64(mem, uint32(t187), uint64(t188))
 					v8 = i32(0)
 					{
 						if v15 == 0 {
 							goto l65
 						}
-						t188 := int32(load32(mem, uint64(uint32(v3))+56))
-						v8 = t188
+						t189 := int32(load32(mem, uint64(uint32(v3))+56))
+						v8 = t189
 					}
 				l65:
 					store32(mem, uint64(uint32(v3))+56, uint32(v8))
@@ -56260,14 +56287,14 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 					}
 				}
 			l62:
-				t189 := int32(mem[uint64(uint32(v14))+228])
-				if t189 == i32(2) {
+				t190 := int32(mem[uint64(uint32(v14))+228])
+				if t190 == i32(2) {
 					goto l63
 				}
 				m._rlk_votes_clear(v14)
 				mem = m.memory
-				t190 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t190 == 0 {
+				t191 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t191 == 0 {
 					goto l63
 				}
 				v8 = v14 + i32(288)
@@ -56275,88 +56302,88 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				v13 = i32(0)
 			l67:
 				{
-					t191 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v8+i32(4)), uint32(t191))
+					t192 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v8+i32(4)), uint32(t192))
 					{
-						t192 := int32(mem[uint32(v1+i32(-14))])
-						if t192 == 0 {
+						t193 := int32(mem[uint32(v1+i32(-14))])
+						if t193 == 0 {
 							goto l66
 						}
 						mem[uint32(v8)] = byte(i32(2))
-						t193 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v14, v13, t193)
+						t194 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v14, v13, t194)
 						mem = m.memory
 					}
 				l66:
-					t194 := int32(mem[uint32(v1+i32(-12))])
-					t196 := v14
-					t197 := v13
-					p195 := i32(0)
-					if t194 != 0 {
-						p195 = i32(6)
+					t195 := int32(mem[uint32(v1+i32(-12))])
+					t197 := v14
+					t198 := v13
+					p196 := i32(0)
+					if t195 != 0 {
+						p196 = i32(6)
 					}
-					m._rlk_votes_explain_node(t196, t197, p195)
+					m._rlk_votes_explain_node(t197, t198, p196)
 					mem = m.memory
 					v8 = v8 + i32(16)
 					v1 = v1 + i32(288)
 					v13 = v13 + i32(1)
-					t198 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v13) < uint32(t198) {
+					t199 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v13) < uint32(t199) {
 						goto l67
 					}
 				}
 			}
 		l63:
-			t199 := int32(load32(mem, uint64(uint32(v3))+32))
-			t200 := int32(load32(mem, uint64(uint32(t199))+216))
-			v1 = t200
-			t201 := int32(load32(mem, uint64(uint32(v1))+4))
-			t202 := int32(load32(mem, uint32(v1)))
-			t203 := int32(load32(mem, uint32(t202)))
-			t204 := m.t0[uint(t203)].(func(int32) int64)(t201)
+			t200 := int32(load32(mem, uint64(uint32(v3))+32))
+			t201 := int32(load32(mem, uint64(uint32(t200))+216))
+			v1 = t201
+			t202 := int32(load32(mem, uint64(uint32(v1))+4))
+			t203 := int32(load32(mem, uint32(v1)))
+			t204 := int32(load32(mem, uint32(t203)))
+			t205 := m.t0[uint(t204)].(func(int32) int64)(t202)
 			mem = m.memory
-			v16 = t204
-			t205 := int64(load64(mem, uint64(uint32(v3))+48))
-			t206 := v3
-			v19 = t205
+			v16 = t205
+			t206 := int64(load64(mem, uint64(uint32(v3))+48))
+			t207 := v3
+			v19 = t206
 			v20 = v19 << 1
-			p207 := i64(500000)
+			p208 := i64(500000)
 			if uint64(v20) < uint64(i64(500000)) {
-				p207 = v20
+				p208 = v20
 			}
-			store64(mem, uint64(uint32(t206))+48, uint64(p207))
-			t208 := int64(load64(mem, uint32(v3+i32(384))))
-			t209 := v1 + i32(96)
-			t210 := v3
-			v20 = t208
-			t211 := int64(load32(mem, uint32(v1+i32(16))))
-			v7 = v20 + t211*i64(1000)
-			p212 := v7
+			store64(mem, uint64(uint32(t207))+48, uint64(p208))
+			t209 := int64(load64(mem, uint32(v3+i32(384))))
+			t210 := v1 + i32(96)
+			t211 := v3
+			v20 = t209
+			t212 := int64(load32(mem, uint32(v1+i32(16))))
+			v7 = v20 + t212*i64(1000)
+			p213 := v7
 			if uint64(v7) < uint64(v20) {
-				p212 = i64(-1)
+				p213 = i64(-1)
 			}
-			v20 = p212
-			t213 := v20
+			v20 = p213
+			t214 := v20
 			v19 = v16 + v19
-			p214 := v19
-			if uint64(v19) < uint64(v16) {
-				p214 = i64(-1)
-			}
-			v19 = p214
 			p215 := v19
-			if uint64(v20) < uint64(v19) {
-				p215 = t213
+			if uint64(v19) < uint64(v16) {
+				p215 = i64(-1)
 			}
+			v19 = p215
 			p216 := v19
+			if uint64(v20) < uint64(v19) {
+				p216 = t214
+			}
+			p217 := v19
 			if uint64(v16) < uint64(v20) {
-				p216 = p215
+				p217 = p216
 			}
-			t217 := int32(mem[uint64(uint32(v3))+82])
-			p218 := v19
-			if t217 != 0 {
-				p218 = p216
+			t218 := int32(mem[uint64(uint32(v3))+82])
+			p219 := v19
+			if t218 != 0 {
+				p219 = p217
 			}
-			m._rlk_timer_set(t209, t210, p218)
+			m._rlk_timer_set(t210, t211, p219)
 			mem = m.memory
 		}
 	l1:
@@ -56959,7 +56986,7 @@ func (m *Module) _rival_on(v0, v1, v2 int32) {
 		}
 		v9 = p14
 		t15 := int32(load32(mem, uint64(uint32(v10))+60))
-		v2 = t15 + i32(344)
+		v2 = t15 + i32(1560)
 		v6 = i32(1)
 	l4:
 		{
@@ -56967,61 +56994,65 @@ func (m *Module) _rival_on(v0, v1, v2 int32) {
 				if i32_shr_u(v4, v5)&i32(1) == 0 {
 					goto l1
 				}
-				t16 := int64(load64(mem, uint32(v2+i32(-280))))
-				if uint64(t16) > uint64(v9) {
+				t16 := int32(load32(mem, uint32(v2)))
+				if t16 != 0 {
+					goto l1
+				}
+				t17 := int64(load64(mem, uint32(v2+i32(-1496))))
+				if uint64(t17) > uint64(v9) {
 					goto l2
 				}
 			}
 		l1:
 			{
-				t17 := int32(load32(mem, uint32(v2+i32(-336))))
-				if t17 != i32(1) {
+				t18 := int32(load32(mem, uint32(v2+i32(-1552))))
+				if t18 != i32(1) {
 					goto l3
 				}
-				t18 := int64(load64(mem, uint32(v2)))
-				if t18 == 0 {
+				t19 := int64(load64(mem, uint32(v2+i32(-1216))))
+				if t19 == 0 {
 					goto l2
 				}
 			}
 		l3:
 			v2 = v2 + i32(1760)
 			v5 = v5 + i32(1)
-			var p19 int32
+			var p20 int32
 			if uint32(v5) < uint32(v3) {
-				p19 = 1
+				p20 = 1
 			}
-			v6 = p19
+			v6 = p20
 			if v3 != v5 {
 				goto l4
 			}
 		}
 	l2:
-		p20 := i64(0)
+		p21 := i64(0)
 		if v6&i32(1) != 0 {
-			p20 = v11
+			p21 = v11
 		}
-		v9 = p20
+		v9 = p21
 	}
 l0:
-	t21 := int64(load64(mem, uint32(v1+i32(80))))
-	t22 := int64(load32(mem, uint32(v10+i32(16))))
-	t23 := v0
-	v7 = v8 + t22*i64(1000)
-	p24 := v7
+	t22 := int64(load64(mem, uint32(v1+i32(80))))
+	t23 := int64(load32(mem, uint32(v10+i32(16))))
+	t24 := v0
+	v7 = v8 + t23*i64(1000)
+	p25 := v7
 	if uint64(v7) < uint64(v8) {
-		p24 = i64(-1)
-	}
-	v8 = p24
-	v9 = v8 + v9
-	p25 := v9
-	if uint64(v9) < uint64(v8) {
 		p25 = i64(-1)
 	}
-	var p26 int32
-	if uint64(t21) >= uint64(p25) {
-		p26 = 1
+	v8 = p25
+	v9 = v8 + v9
+	p26 := v9
+	if uint64(v9) < uint64(v8) {
+		p26 = i64(-1)
 	}
-	mem[uint64(uint32(t23))+312] = byte(p26)
+	var p27 int32
+	if uint64(t22) >= uint64(p26) {
+		p27 = 1
+	}
+	mem[uint64(uint32(t24))+312] = byte(p27)
 }
 func (m *Module) _rlk_timer_stop(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -70354,155 +70385,6 @@ l0:
 	_ = m._rlk_append(v3, i32(192), i32(35933), v2)
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) _rlk_group_warn_of_url(v0, v1 int32) {
-	var v2, v3, v4 int32
-	var v5 int64
-	var v6, v7, v8 int32
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(304)
-	m.___stack_pointer = v2
-	v3 = v0 + i32(5180)
-	mem := m.memory
-	{
-		{
-			if v1 != 0 {
-				goto l0
-			}
-			t1 := int32(load32(mem, uint32(v0+i32(3780))))
-			v4 = t1
-			{
-				t2 := m._strlen(v3)
-				mem = m.memory
-				v1 = t2
-				if v1 != 0 {
-					goto l1
-				}
-				v5 = i64(-0x340d631b7bdddcdb)
-				goto l2
-			}
-		l1:
-			v6 = v1 & i32(3)
-			if uint32(v1+i32(-1)) >= uint32(i32(3)) {
-				goto l3
-			}
-			v5 = i64(-0x340d631b7bdddcdb)
-			v7 = i32(0)
-			goto l4
-		l3:
-			v8 = v1 & i32(-4)
-			v5 = i64(-0x340d631b7bdddcdb)
-			v7 = i32(0)
-		l5:
-			{
-				t3 := v5
-				v1 = v0 + v7
-				t4 := int64(mem[uint32(v1+i32(5180))])
-				t5 := int64(mem[uint32(v1+i32(5181))])
-				t6 := int64(mem[uint32(v1+i32(5182))])
-				t7 := int64(mem[uint32(v1+i32(5183))])
-				v5 = ((((t3^t4)*i64(0x100000001b3)^t5)*i64(0x100000001b3)^t6)*i64(0x100000001b3) ^ t7) * i64(0x100000001b3)
-				t8 := v8
-				v7 = v7 + i32(4)
-				if t8 != v7 {
-					goto l5
-				}
-			}
-		l4:
-			if v6 == 0 {
-				goto l6
-			}
-			v1 = v7 + v0 + i32(5180)
-		l7:
-			{
-				t9 := int64(mem[uint32(v1)])
-				v5 = (v5 ^ t9) * i64(0x100000001b3)
-				v1 = v1 + i32(1)
-				v6 = v6 + i32(-1)
-				if v6 != 0 {
-					goto l7
-				}
-			}
-		l6:
-			v5 = v5 | i64(1)
-		l2:
-			t10 := int32(load32(mem, uint32(v0+i32(36))))
-			store32(mem, uint64(uint32(v2))+4, uint32(t10))
-			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), v5, v3, i32(49279), v2)
-			mem = m.memory
-			goto l8
-		}
-	l0:
-		t11 := int32(load32(mem, uint32(v1+i32(300))))
-		m._rlk_address_show(v2+i32(32), v1+i32(44), t11)
-		mem = m.memory
-		t12 := int32(load32(mem, uint32(v0+i32(3780))))
-		v8 = t12
-		{
-			t13 := m._strlen(v2 + i32(32))
-			mem = m.memory
-			v1 = t13
-			if v1 != 0 {
-				goto l9
-			}
-			v5 = i64(0x340d631b7bdddcda)
-			goto l10
-		}
-	l9:
-		v6 = v1 & i32(3)
-		if uint32(v1+i32(-1)) >= uint32(i32(3)) {
-			goto l11
-		}
-		v5 = i64(-0x340d631b7bdddcdb)
-		v7 = i32(0)
-		goto l12
-	l11:
-		v0 = v1 & i32(-4)
-		v5 = i64(-0x340d631b7bdddcdb)
-		v7 = i32(0)
-	l13:
-		{
-			t14 := v5
-			v1 = v2 + i32(32) + v7
-			t15 := int64(mem[uint32(v1)])
-			t16 := int64(mem[uint32(v1+i32(1))])
-			t17 := int64(mem[uint32(v1+i32(2))])
-			t18 := int64(mem[uint32(v1+i32(3))])
-			v5 = ((((t14^t15)*i64(0x100000001b3)^t16)*i64(0x100000001b3)^t17)*i64(0x100000001b3) ^ t18) * i64(0x100000001b3)
-			t19 := v0
-			v7 = v7 + i32(4)
-			if t19 != v7 {
-				goto l13
-			}
-		}
-	l12:
-		if v6 == 0 {
-			goto l14
-		}
-		v1 = v2 + i32(32) + v7
-	l15:
-		{
-			t20 := int64(mem[uint32(v1)])
-			v5 = (v5 ^ t20) * i64(0x100000001b3)
-			v1 = v1 + i32(1)
-			v6 = v6 + i32(-1)
-			if v6 != 0 {
-				goto l15
-			}
-		}
-	l14:
-		v5 = (v5 ^ i64(-1)) & i64(-2)
-	l10:
-		t21 := m._rlk_next_step(i32(64))
-		mem = m.memory
-		store32(mem, uint64(uint32(v2))+24, uint32(t21))
-		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
-		m._rlk_warn(v8, i32(9), v5, v3, i32(35781), v2+i32(16))
-	}
-l8:
-	m.___stack_pointer = v2 + i32(304)
-}
 func (m *Module) _rlk_groups_open(v0, v1, v2 int32) int32 {
 	var v3, v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
 	var v15 int64
@@ -70963,6 +70845,155 @@ func (m *Module) _rlk_groups_visit(v0, v1 int32) {
 			}
 		}
 	}
+}
+func (m *Module) _warn_of_url(v0, v1 int32) {
+	var v2, v3, v4 int32
+	var v5 int64
+	var v6, v7, v8 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(304)
+	m.___stack_pointer = v2
+	v3 = v0 + i32(5180)
+	mem := m.memory
+	{
+		{
+			if v1 != 0 {
+				goto l0
+			}
+			t1 := int32(load32(mem, uint32(v0+i32(3780))))
+			v4 = t1
+			{
+				t2 := m._strlen(v3)
+				mem = m.memory
+				v1 = t2
+				if v1 != 0 {
+					goto l1
+				}
+				v5 = i64(-0x340d631b7bdddcdb)
+				goto l2
+			}
+		l1:
+			v6 = v1 & i32(3)
+			if uint32(v1+i32(-1)) >= uint32(i32(3)) {
+				goto l3
+			}
+			v5 = i64(-0x340d631b7bdddcdb)
+			v7 = i32(0)
+			goto l4
+		l3:
+			v8 = v1 & i32(-4)
+			v5 = i64(-0x340d631b7bdddcdb)
+			v7 = i32(0)
+		l5:
+			{
+				t3 := v5
+				v1 = v0 + v7
+				t4 := int64(mem[uint32(v1+i32(5180))])
+				t5 := int64(mem[uint32(v1+i32(5181))])
+				t6 := int64(mem[uint32(v1+i32(5182))])
+				t7 := int64(mem[uint32(v1+i32(5183))])
+				v5 = ((((t3^t4)*i64(0x100000001b3)^t5)*i64(0x100000001b3)^t6)*i64(0x100000001b3) ^ t7) * i64(0x100000001b3)
+				t8 := v8
+				v7 = v7 + i32(4)
+				if t8 != v7 {
+					goto l5
+				}
+			}
+		l4:
+			if v6 == 0 {
+				goto l6
+			}
+			v1 = v7 + v0 + i32(5180)
+		l7:
+			{
+				t9 := int64(mem[uint32(v1)])
+				v5 = (v5 ^ t9) * i64(0x100000001b3)
+				v1 = v1 + i32(1)
+				v6 = v6 + i32(-1)
+				if v6 != 0 {
+					goto l7
+				}
+			}
+		l6:
+			v5 = v5 | i64(1)
+		l2:
+			t10 := int32(load32(mem, uint32(v0+i32(36))))
+			store32(mem, uint64(uint32(v2))+4, uint32(t10))
+			store32(mem, uint32(v2), uint32(v3))
+			m._rlk_warn(v4, i32(9), v5, v3, i32(49279), v2)
+			mem = m.memory
+			goto l8
+		}
+	l0:
+		t11 := int32(load32(mem, uint32(v1+i32(300))))
+		m._rlk_address_show(v2+i32(32), v1+i32(44), t11)
+		mem = m.memory
+		t12 := int32(load32(mem, uint32(v0+i32(3780))))
+		v8 = t12
+		{
+			t13 := m._strlen(v2 + i32(32))
+			mem = m.memory
+			v1 = t13
+			if v1 != 0 {
+				goto l9
+			}
+			v5 = i64(0x340d631b7bdddcda)
+			goto l10
+		}
+	l9:
+		v6 = v1 & i32(3)
+		if uint32(v1+i32(-1)) >= uint32(i32(3)) {
+			goto l11
+		}
+		v5 = i64(-0x340d631b7bdddcdb)
+		v7 = i32(0)
+		goto l12
+	l11:
+		v0 = v1 & i32(-4)
+		v5 = i64(-0x340d631b7bdddcdb)
+		v7 = i32(0)
+	l13:
+		{
+			t14 := v5
+			v1 = v2 + i32(32) + v7
+			t15 := int64(mem[uint32(v1)])
+			t16 := int64(mem[uint32(v1+i32(1))])
+			t17 := int64(mem[uint32(v1+i32(2))])
+			t18 := int64(mem[uint32(v1+i32(3))])
+			v5 = ((((t14^t15)*i64(0x100000001b3)^t16)*i64(0x100000001b3)^t17)*i64(0x100000001b3) ^ t18) * i64(0x100000001b3)
+			t19 := v0
+			v7 = v7 + i32(4)
+			if t19 != v7 {
+				goto l13
+			}
+		}
+	l12:
+		if v6 == 0 {
+			goto l14
+		}
+		v1 = v2 + i32(32) + v7
+	l15:
+		{
+			t20 := int64(mem[uint32(v1)])
+			v5 = (v5 ^ t20) * i64(0x100000001b3)
+			v1 = v1 + i32(1)
+			v6 = v6 + i32(-1)
+			if v6 != 0 {
+				goto l15
+			}
+		}
+	l14:
+		v5 = (v5 ^ i64(-1)) & i64(-2)
+	l10:
+		t21 := m._rlk_next_step(i32(64))
+		mem = m.memory
+		store32(mem, uint64(uint32(v2))+24, uint32(t21))
+		store32(mem, uint64(uint32(v2))+16, uint32(v3))
+		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(32)))
+		m._rlk_warn(v8, i32(9), v5, v3, i32(35781), v2+i32(16))
+	}
+l8:
+	m.___stack_pointer = v2 + i32(304)
 }
 func (m *Module) _rlk_key_format_prefix_len(v0 int32) int32 {
 	var v1, v2 int32
