@@ -93,16 +93,15 @@ def test_a_cluster_master_that_wins_a_tie_of_epochs_begins_a_term(network, new_c
     cluster = new_cluster(2, 1, network=network)
     if cluster.master().id > cluster.replica_of(cluster.master()).id:
         cluster.failover()  # The lower ID wins.
-    source = cluster.failover(key=TAGS[1])  # It now has the highest epoch.
-    old, slot = cluster.master(), cluster.slot(TAGS[1])
+    cluster.failover(key=TAGS[1])  # The other shard now has the highest epoch.
+    old = cluster.master()
     new = cluster.replica_of(old)
     cluster.vote_at_once()
     commands = Commands(cluster.url(), 60, wrapper=network.entrance(network.add_host()))
     assert commands.run("run -n job true").code == 0
     old.ask("SETRANGE", f"{TAGS[0]}{TERM}:here", 0, 1)  # As version 0.3.0 does.
     network.cut_off([old.host])
-    old.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id)
-    old.ask("CLUSTER", "SETSLOT", slot, "NODE", old.id)
+    old.ask("CLUSTER", "BUMPEPOCH")  # As an arriving slot does. Valkey would wait for its replica.
     new.ask("CLUSTER", "FAILOVER", "TAKEOVER")
     assert len({facts(each, "CLUSTER", "INFO")["cluster_my_epoch"] for each in (old, new)}) == 1
     network.heal()
