@@ -12,6 +12,7 @@ bool rlk_append(char *text, size_t size, const char *format, ...)
 	int len;
 
 	va_start(args, format);
+	/* NOLINTNEXTLINE(*valist.Uninitialized): clang-tidy 14 misses the va_start(). */
 	len = vsnprintf(text + start, size - start, format, args);
 	va_end(args);
 	if (len >= 0 && (size_t)len < size - start) {

@@ -215,7 +215,7 @@ static bool supports(const struct rlk_master *named, const struct rlk_master *ma
 static struct rlk_tally count_for(const struct rlk_witnesses *all, const struct rlk_master *master,
 				  unsigned voter, uint64_t now_us)
 {
-	uint64_t until_us[RLK_WITNESSES_MAX], newest = 0;
+	uint64_t until_us[RLK_WITNESSES_MAX] = {0}, newest = 0;
 	struct rlk_tally tally = {.master = master};
 	unsigned i, needed = rlk_witnesses_needed(all);
 
