@@ -33421,9 +33421,9 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 	var v15 int64
 	var v16 int32
 	var v17 int64
-	var v18, v19, v20, v21, v22, v23 int32
-	var v24 int64
-	var v25, v26, v27, v28, v29, v30 int32
+	var v18, v19, v20, v21, v22, v23, v24 int32
+	var v25 int64
+	var v26, v27, v28, v29, v30 int32
 	var v31 int64
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1536)
@@ -33538,14 +33538,15 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 				}
 			}
 		l2:
+			v19 = i32(0)
+			memory_zero(mem, uint32(v4), uint32(i32(1536)))
+			v20 = v2 + i32(884)
+			v21 = v2 + i32(1416)
+			v22 = v2 + i32(1408)
 			t16 := int32(load32(mem, uint64(uint32(v1))+16))
-			v19 = t16
-			v20 = int32(uint32(v19) >> 1)
-			v21 = v2 + i32(884)
-			v22 = v2 + i32(1416)
-			v23 = v2 + i32(1408)
-			v24 = i64(0)
-			v25 = i32(0)
+			v23 = t16
+			v24 = int32(uint32(v23) >> 1)
+			v25 = i64(0)
 			v2 = v6
 			v16 = v5
 			v26 = v14
@@ -33569,7 +33570,7 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 					goto l7
 				}
 				t21 := int64(load64(mem, uint32(v27+i32(1408))))
-				t22 := int64(load64(mem, uint32(v23)))
+				t22 := int64(load64(mem, uint32(v22)))
 				if t21 != t22 {
 					goto l7
 				}
@@ -33586,7 +33587,7 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 						if v30 != 0 {
 							goto l8
 						}
-						t25 := int64(load64(mem, uint32(v22)))
+						t25 := int64(load64(mem, uint32(v21)))
 						v31 = t25
 						if v31 == 0 {
 							goto l8
@@ -33611,7 +33612,7 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 							goto l7
 						}
 						{
-							t28 := m._strcmp(v27+i32(884), v21)
+							t28 := m._strcmp(v27+i32(884), v20)
 							mem = m.memory
 							v27 = t28
 							if v27 != 0 {
@@ -33632,17 +33633,17 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 						goto l9
 					}
 				l12:
-					t29 := int64(load64(mem, uint32(v22)))
+					t29 := int64(load64(mem, uint32(v21)))
 					if t29 == 0 {
 						goto l7
 					}
 				}
 			l9:
-				store64(mem, uint32(v4+v25<<3), uint64(v15))
-				v25 = v25 + i32(1)
+				store64(mem, uint32(v4+v19<<3), uint64(v15))
+				v19 = v19 + i32(1)
 				t30 := int64(load64(mem, uint64(uint32(v18))+2928))
 				v15 = t30
-				if uint64(v15) <= uint64(v24) {
+				if uint64(v15) <= uint64(v25) {
 					goto l7
 				}
 				t31 := int32(mem[uint32(v14)])
@@ -33652,13 +33653,13 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 				t32 := m._strcmp(v18+i32(784), v14)
 				mem = m.memory
 				t33 := v15
-				t34 := v24
+				t34 := v25
 				v18 = t32
 				p35 := t34
 				if v18 != 0 {
 					p35 = t33
 				}
-				v24 = p35
+				v25 = p35
 				p36 := v26
 				if v18 != 0 {
 					p36 = v29
@@ -33673,39 +33674,39 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 			}
 			v15 = i64(0)
 			{
-				if uint32(v19) > uint32(i32(64)) {
+				if uint32(v23) > uint32(i32(64)) {
 					goto l14
 				}
-				if uint32(v25) <= uint32(v20) {
+				if uint32(v19) <= uint32(v24) {
 					goto l14
 				}
 				t37 := int32(mem[uint64(uint32(v1))+1913])
 				if t37 != 0 {
 					goto l14
 				}
-				v13 = v25 + (v20 ^ i32(-1))
+				v13 = v19 + (v24 ^ i32(-1))
 				{
-					if uint32(v25) < uint32(i32(2)) {
+					if uint32(v19) < uint32(i32(2)) {
 						goto l15
 					}
 					v28 = i32(1)
-					v2 = v25 + i32(-1)
-					v21 = v2 & i32(1)
-					if v25 == i32(2) {
+					v2 = v19 + i32(-1)
+					v20 = v2 & i32(1)
+					if v19 == i32(2) {
 						goto l16
 					}
-					v23 = i32(-2)
-					v20 = v2 & i32(-2)
+					v22 = i32(-2)
+					v24 = v2 & i32(-2)
 					v30 = i32(0)
 					v28 = i32(1)
 					v14 = v4
 					v29 = i32(-1)
-					v22 = v8
+					v21 = v8
 				l21:
 					{
 						t38 := v4
-						v19 = v28 << 3
-						t39 := int64(load64(mem, uint32(t38+v19)))
+						v23 = v28 << 3
+						t39 := int64(load64(mem, uint32(t38+v23)))
 						v15 = t39
 						v16 = v29
 						v2 = v14
@@ -33732,10 +33733,10 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 							}
 						}
 					l17:
-						t43 := int64(load64(mem, uint32(v19+v4+i32(8))))
+						t43 := int64(load64(mem, uint32(v23+v4+i32(8))))
 						v15 = t43
-						v16 = v23
-						v2 = v22
+						v16 = v22
+						v2 = v21
 					l20:
 						{
 							t44 := v15
@@ -33760,18 +33761,18 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 							}
 						}
 					l19:
-						v23 = v23 + i32(-2)
-						v22 = v22 + i32(16)
+						v22 = v22 + i32(-2)
+						v21 = v21 + i32(16)
 						v29 = v29 + i32(-2)
 						v14 = v14 + i32(16)
 						v28 = v28 + i32(2)
 						v30 = v30 + i32(2)
-						if v30 != v20 {
+						if v30 != v24 {
 							goto l21
 						}
 					}
 				l16:
-					if v21 == 0 {
+					if v20 == 0 {
 						goto l15
 					}
 					t47 := v7
@@ -33801,13 +33802,13 @@ func (m *Module) _rlk_witnesses_tally(v0, v1, v2 int32, v3 int64) {
 				v15 = t51
 			}
 		l14:
-			if uint32(v25) <= uint32(v9) {
+			if uint32(v19) <= uint32(v9) {
 				goto l1
 			}
 			store64(mem, uint64(uint32(v0))+8, uint64(v15))
-			store32(mem, uint64(uint32(v0))+4, uint32(v25))
+			store32(mem, uint64(uint32(v0))+4, uint32(v19))
 			store32(mem, uint32(v0), uint32(v26))
-			v9 = v25
+			v9 = v19
 			v11 = v26
 		}
 	l1:
