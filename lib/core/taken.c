@@ -195,6 +195,14 @@ static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 	return rlk_lists_any_agrees(&survey->cluster->lists, voters);
 }
 
+/* A release goes to a group's current master, but the other list may still lead to the former one.
+ */
+static bool may_have_left_key(const struct rlk_taken *taken, const struct rlk_node *node)
+{
+	return node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
+	       node->lost_us >= taken->began_us;
+}
+
 /* Returns true if this lock is held back for a rival, and its own keys cannot form a quorum, even
  * counting those whose release is still pending. */
 static bool has_withdrawn(const struct rlk_taken *taken)
@@ -207,6 +215,7 @@ static bool has_withdrawn(const struct rlk_taken *taken)
 		unreleased |=
 			(uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], taken->key, NULL, 0)
 			<< i;
+		unreleased |= (uint32_t)may_have_left_key(taken, &cluster->nodes[i]) << i;
 	}
 	return taken->rival.key.held && taken->lock->attempt == NULL &&
 	       !rlk_lists_any_agrees(&cluster->lists, unreleased);
@@ -582,6 +591,7 @@ void rlk_taken_begin(struct rlk_taken *taken)
 	taken->candidate_nodes = taken->missing_nodes = 0;
 	taken->unread_nodes = 0;
 	taken->errors_since_us = RLK_NEVER;
+	taken->began_us = rlk_now(taken->lock->cluster);
 	if (taken->lock->state != RLK_QUEUED) {
 		taken->lock->name->strays = 0; /* They belong to earlier acquires. */
 	}

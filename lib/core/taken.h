@@ -38,6 +38,7 @@ struct rlk_taken {
 	struct rlk_lock *lock;
 	struct rlk_name *key;	     /* The first resource that the program has named. */
 	struct rlk_taken_look *look; /* The look in progress, or NULL. */
+	uint64_t began_us;	     /* Of the acquire. */
 	uint64_t pause_us;
 	uint32_t unread_nodes;	  /* Nodes that have refused, and have not been read since. */
 	uint64_t blind_since_us;  /* When the first look began that made the lock blind. */

@@ -419,3 +419,18 @@ TEST(a_new_client_with_both_lists_corrects_its_fencing_token_in_a_try)
 	sim->lists = sim_lists(PLAIN, GROUP);
 	ck_assert_int_eq(sim_acquired(sim_lock_new(scene_client(), JOB, &fenced), 0), REDLOCK_OK);
 }
+
+/* The key stays on the former master, where Alice then finds it by the plain URL. */
+TEST(a_job_is_not_skipped_for_its_own_key_whose_release_went_to_the_next_master)
+{
+	struct sim_lock *lock;
+
+	scene_migration(PLAIN, GROUP);
+	sim_cut(alice, 1, 3 * S);
+	sim_run(900 * MS);
+	lock = scene_lock(alice);
+	sim_unless_held(lock);
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	scene_depose();
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+}
