@@ -55120,8 +55120,8 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(69)))
 }
 func (m *Module) fn544(v0 int32, v1 int64) {
-	var v2, v3, v4, v5, v6, v7 int32
-	var v8 int64
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
+	var v11 int64
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -55170,14 +55170,13 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 				goto l3
 			}
 			store32(mem, uint32(v6), uint32(v0))
-			v2 = v0 + i32(56)
-			t11 := int32(load32(mem, uint32(v2)))
+			t11 := int32(load32(mem, uint64(uint32(v0))+64))
 			t12 := int32(load32(mem, uint64(uint32(v0))+32))
-			t13 := v2
+			t13 := v0
 			v2 = t12
 			v3 = v2 + i32(148)
 			t14 := int32(load32(mem, uint32(v3)))
-			store32(mem, uint32(t13), uint32(t11|t14))
+			store32(mem, uint64(uint32(t13))+64, uint32(t11|t14))
 			store32(mem, uint32(v3), uint32(i32(0)))
 			{
 				t15 := int32(mem[uint64(uint32(v2))+228])
@@ -55194,101 +55193,127 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 				v2 = t18
 				t20 := int32(load32(mem, uint32(v2+i32(88))))
 				t21 := int32(load32(mem, uint64(uint32(v2))+84))
-				t22 := int32(load32(mem, uint64(uint32(v0))+56))
-				store32(mem, uint64(uint32(t19))+56, uint32(t20|t21|t22))
+				t22 := int32(load32(mem, uint64(uint32(v0))+64))
+				store32(mem, uint64(uint32(t19))+64, uint32(t20|t21|t22))
 			}
 		l4:
 			t23 := int32(load32(mem, uint64(uint32(v0))+32))
 			v2 = t23
 			t24 := int32(load32(mem, uint64(uint32(v2))+220))
 			t25 := int32(load32(mem, uint64(uint32(t24))+28))
-			v7 = t25
+			v4 = t25
 			{
 				t26 := int32(load32(mem, uint64(uint32(v2))+216))
-				v4 = t26
-				t27 := int32(load32(mem, uint64(uint32(v4))+64))
+				v7 = t26
+				t27 := int32(load32(mem, uint64(uint32(v7))+64))
 				if t27 == 0 {
 					goto l5
 				}
+				t28 := int32(load32(mem, uint64(uint32(v7))+60))
+				v8 = t28
 				v2 = i32(0)
 				v3 = i32(0)
-			l6:
+			l7:
 				{
-					t28 := int32(load32(mem, uint64(uint32(v4))+60))
 					t29 := int32(load32(mem, uint64(uint32(v0))+36))
-					t30 := m._rlk_attempt_owed_part(t28+v2, t29, i32(0), i32(0))
+					t30 := m._rlk_attempt_owed_part(v8+v2, t29, i32(0), i32(0))
 					mem = m.memory
-					v7 = i32_shl(t30, v3) | v7
+					v9 = i32_shl(t30, v3) | v4
+					v4 = i32(0)
+					{
+						t31 := int32(load32(mem, uint64(uint32(v7))+60))
+						v8 = t31
+						v10 = v8 + v2
+						t32 := int32(load32(mem, uint32(v10+i32(1560))))
+						if t32 == 0 {
+							goto l6
+						}
+						v4 = i32(0)
+						t33 := int32(load32(mem, uint32(v10)))
+						t34 := int32(load32(mem, uint32(t33+i32(76))))
+						if t34 == 0 {
+							goto l6
+						}
+						t35 := int64(load64(mem, uint32(v10+i32(1536))))
+						t36 := int64(load64(mem, uint64(uint32(v0))+48))
+						var p37 int32
+						if uint64(t35) >= uint64(t36) {
+							p37 = 1
+						}
+						v4 = p37
+					}
+				l6:
 					v2 = v2 + i32(1760)
+					v4 = v9 | i32_shl(v4, v3)
 					v3 = v3 + i32(1)
-					t31 := int32(load32(mem, uint64(uint32(v4))+64))
-					if uint32(v3) < uint32(t31) {
-						goto l6
+					t38 := int32(load32(mem, uint64(uint32(v7))+64))
+					if uint32(v3) < uint32(t38) {
+						goto l7
 					}
 				}
 			}
 		l5:
 			v2 = i32(0)
 			{
-				t32 := int32(mem[uint32(v0+i32(82))])
-				if t32 == 0 {
-					goto l7
+				t39 := int32(mem[uint32(v0+i32(90))])
+				if t39 == 0 {
+					goto l8
 				}
-				t33 := int32(load32(mem, uint64(uint32(v0))+32))
-				t34 := int32(load32(mem, uint64(uint32(t33))+224))
-				if t34 != 0 {
-					goto l7
+				t40 := int32(load32(mem, uint64(uint32(v0))+32))
+				t41 := int32(load32(mem, uint64(uint32(t40))+224))
+				if t41 != 0 {
+					goto l8
 				}
-				t35 := int32(load32(mem, uint64(uint32(v4))+84))
-				v3 = t35 & v7
+				t42 := int32(load32(mem, uint64(uint32(v7))+84))
+				v3 = t42 & v4
 				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-				t36 := int32(mem[uint32(v4+i32(92))])
-				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t36) {
-					goto l7
+				t43 := int32(mem[uint32(v7+i32(92))])
+				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t43) {
+					goto l8
 				}
 				v2 = i32(1)
-				t37 := int32(load32(mem, uint32(v4+i32(88))))
-				v3 = t37
+				t44 := int32(load32(mem, uint32(v7+i32(88))))
+				v3 = t44
 				if v3 == 0 {
-					goto l7
+					goto l8
 				}
-				v2 = v3 & v7
+				v2 = v3 & v4
 				v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 				v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-				t38 := int32(mem[uint32(v4+i32(93))])
-				var p39 int32
-				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t38) {
-					p39 = 1
+				t45 := int32(mem[uint32(v7+i32(93))])
+				var p46 int32
+				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t45) {
+					p46 = 1
 				}
-				v2 = p39
+				v2 = p46
 			}
-		l7:
+		l8:
 			store32(mem, uint64(uint32(v6))+124, uint32(i32(70)))
 			store32(mem, uint64(uint32(v6))+120, uint32(i32(71)))
 			store32(mem, uint64(uint32(v6))+116, uint32(i32(72)))
 			mem[uint64(uint32(v6))+16] = byte(v2)
 			store32(mem, uint64(uint32(v0))+40, uint32(v6))
-			t40 := int32(mem[uint32(v5+i32(59))])
-			mem[uint64(uint32(v6))+111] = byte(t40)
-			t41 := int32(load32(mem, uint32(v0+i32(36))))
-			t42 := m._rlk_name_hold(t41)
+			t47 := int32(mem[uint32(v5+i32(59))])
+			mem[uint64(uint32(v6))+111] = byte(t47)
+			t48 := int32(load32(mem, uint32(v0+i32(36))))
+			t49 := m._rlk_name_hold(t48)
 			mem = m.memory
-			m._rlk_survey_start(v6+i32(24), v5, t42)
+			m._rlk_survey_start(v6+i32(24), v5, t49)
 			mem = m.memory
 			return
 		}
 	l3:
-		t43 := int32(load32(mem, uint64(uint32(v2))+216))
-		t44 := int64(load64(mem, uint32(v0+i32(48))))
-		t45 := t43 + i32(96)
-		t46 := v0
-		v8 = v1 + t44
-		p47 := v8
-		if uint64(v8) < uint64(v1) {
-			p47 = i64(-1)
+		t50 := int32(load32(mem, uint64(uint32(v2))+216))
+		t51 := int64(load64(mem, uint32(v0+i32(56))))
+		t52 := t50 + i32(96)
+		t53 := v0
+		v11 = v1 + t51
+		p54 := v11
+		if uint64(v11) < uint64(v1) {
+			p54 = i64(-1)
 		}
-		m._rlk_timer_set(t45, t46, p47)
+		m._rlk_timer_set(t52, t53, p54)
 	}
 }
 func (m *Module) _free_look(v0 int32) {
@@ -55331,7 +55356,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
 				goto l1
 			}
-			v4 = v3 + i32(64)
+			v4 = v3 + i32(72)
 			t3 := v4
 			v5 = v2 + i32(80)
 			t4 := int32(mem[uint32(v1+i32(168))])
@@ -55349,11 +55374,11 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
 			mem = m.memory
 			v7 = t11
-			t12 := int32(load32(mem, uint64(uint32(v3))+404))
+			t12 := int32(load32(mem, uint64(uint32(v3))+412))
 			v1 = t12
-			t13 := int32(load32(mem, uint64(uint32(v3))+400))
+			t13 := int32(load32(mem, uint64(uint32(v3))+408))
 			v8 = t13
-			store64(mem, uint64(uint32(v3))+400, uint64(i64(0)))
+			store64(mem, uint64(uint32(v3))+408, uint64(i64(0)))
 			v9 = v2 + i32(24)
 			{
 				{
@@ -55366,7 +55391,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										goto l2
 									}
 									v10 = v1 | v8
-									v11 = v3 + i32(424)
+									v11 = v3 + i32(432)
 									v12 = v0 + i32(136)
 									v1 = i32(0)
 									v13 = v0
@@ -55438,7 +55463,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 													t26 := int32(load32(mem, uint64(uint32(t25))+60))
 													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1760)))+64))
 													t28 := int32(load32(mem, uint32(v2)))
-													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(432))))
+													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(440))))
 													var p30 int32
 													if t27 != t29 {
 														p30 = 1
@@ -55446,8 +55471,8 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 													v8 = p30
 												}
 											l7:
-												t31 := int32(load32(mem, uint64(uint32(v3))+404))
-												store32(mem, uint64(uint32(v3))+404, uint32(i32_shl(v8, v1)&v10|t31))
+												t31 := int32(load32(mem, uint64(uint32(v3))+412))
+												store32(mem, uint64(uint32(v3))+412, uint32(i32_shl(v8, v1)&v10|t31))
 												goto l9
 											}
 										l5:
@@ -55512,19 +55537,19 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 												if v15&v10 == 0 {
 													goto l14
 												}
-												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(408))))
+												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(416))))
 												if t44 == v16 {
 													goto l15
 												}
 											}
 										l14:
 											v8 = v3 + v1<<5
-											store64(mem, uint32(v8+i32(432)), uint64(v19))
-											v17 = v8 + i32(424)
+											store64(mem, uint32(v8+i32(440)), uint64(v19))
+											v17 = v8 + i32(432)
 											store64(mem, uint32(v17), uint64(v7))
-											v18 = v8 + i32(416)
+											v18 = v8 + i32(424)
 											store64(mem, uint32(v18), uint64(v6))
-											store64(mem, uint32(v8+i32(408)), uint64(v16))
+											store64(mem, uint32(v8+i32(416)), uint64(v16))
 											v14 = i32(0)
 											v8 = v11
 											v20 = v7
@@ -55554,8 +55579,8 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 												goto l17
 											}
 										l15:
-											t48 := int32(load32(mem, uint64(uint32(v3))+400))
-											store32(mem, uint64(uint32(v3))+400, uint32(t48|v15))
+											t48 := int32(load32(mem, uint64(uint32(v3))+408))
+											store32(mem, uint64(uint32(v3))+408, uint32(t48|v15))
 										}
 									l9:
 										v12 = v12 + i32(288)
@@ -55570,7 +55595,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 									}
 									t51 := int32(load32(mem, uint64(uint32(v3))+32))
 									v14 = t51
-									v21 = v3 + i32(82)
+									v21 = v3 + i32(90)
 									t52 := int32(mem[uint32(v21)])
 									if t52 == 0 {
 										goto l19
@@ -55579,10 +55604,10 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										goto l20
 									}
 									v8 = v0 + i32(136)
-									v17 = v3 + i32(112)
+									v17 = v3 + i32(120)
 									v19 = i64(-1)
 									v15 = i32(0)
-									v13 = i32(424)
+									v13 = i32(432)
 									v18 = i32(32)
 									v1 = i32(0)
 								l23:
@@ -55590,13 +55615,13 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										{
 											t53 := int32(load32(mem, uint32(v2)))
 											v10 = t53
-											t54 := int32(load32(mem, uint64(uint32(v10))+400))
+											t54 := int32(load32(mem, uint64(uint32(v10))+408))
 											if i32_shr_u(t54, v1)&i32(1) == 0 {
 												goto l21
 											}
 											t55 := int32(load32(mem, uint32(v8+i32(-4))))
 											v12 = t55
-											t56 := int32(load32(mem, uint64(uint32(v3))+108))
+											t56 := int32(load32(mem, uint64(uint32(v3))+116))
 											if v12 != t56 {
 												goto l21
 											}
@@ -55645,14 +55670,14 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 									if v18 == i32(32) {
 										goto l20
 									}
-									v1 = v3 + i32(372)
+									v1 = v3 + i32(380)
 									t64 := int32(load32(mem, uint32(v1)))
 									v11 = t64
 									t65 := int32(load32(mem, uint64(uint32(v2))+36))
 									v15 = t65
 									t66 := int64(load32(mem, uint32(v15+i32(12))))
 									v16 = t66
-									t67 := int64(load64(mem, uint32(v3+i32(384))))
+									t67 := int64(load64(mem, uint32(v3+i32(392))))
 									v22 = t67
 									t68 := int64(load32(mem, uint64(uint32(v15))+8))
 									v20 = t68
@@ -55660,7 +55685,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 									v23 = t69
 									t70 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
-									store32(mem, uint32(v3+i32(368)), uint32(t70))
+									store32(mem, uint32(v3+i32(376)), uint32(t70))
 									t71 := m._rlk_holder_nodes(v9, v18)
 									mem = m.memory
 									t72 := m._rlk_holder_unknown(v9)
@@ -55679,7 +55704,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										if v13 == 0 {
 											goto l24
 										}
-										t77 := int64(load64(mem, uint32(v3+i32(376))))
+										t77 := int64(load64(mem, uint32(v3+i32(384))))
 										v16 = t77
 										t78 := int64(load32(mem, uint32(v17+i32(20))))
 										t79 := v16
@@ -55692,7 +55717,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										v16 = p80
 										t81 := int32(load32(mem, uint64(uint32(v17))+60))
 										v1 = t81 + i32(1560)
-										t82 := int32(load32(mem, uint64(uint32(v3))+368))
+										t82 := int32(load32(mem, uint64(uint32(v3))+376))
 										v10 = t82
 										v8 = i32(0)
 										v12 = i32(1)
@@ -55742,12 +55767,12 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 										v19 = p88
 									}
 								l24:
-									v1 = v3 + i32(392)
+									v1 = v3 + i32(400)
 									t89 := int32(mem[uint32(v1)])
 									t90 := int64(load64(mem, uint32(v5)))
 									t91 := v1
 									v7 = t90
-									t92 := int64(load64(mem, uint64(uint32(v3))+384))
+									t92 := int64(load64(mem, uint64(uint32(v3))+392))
 									t93 := v7
 									v16 = t92
 									t94 := int64(load32(mem, uint32(v17+i32(16))))
@@ -55846,10 +55871,10 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 														t112 := int32(load32(mem, uint32(v2)))
 														t113 := v13
 														v12 = t112
-														t114 := int32(load32(mem, uint32(v12+i32(108))))
+														t114 := int32(load32(mem, uint32(v12+i32(116))))
 														if t113 == t114 {
 															t116 := v1
-															t117 := v12 + i32(112)
+															t117 := v12 + i32(120)
 															p115 := i32(256)
 															if uint32(v13) < uint32(i32(256)) {
 																p115 = v13
@@ -55908,7 +55933,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							l2:
 								t125 := int32(load32(mem, uint64(uint32(v3))+32))
 								v14 = t125
-								v21 = v3 + i32(82)
+								v21 = v3 + i32(90)
 								t126 := int32(mem[uint32(v21)])
 								if t126 == 0 {
 									goto l19
@@ -55916,7 +55941,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							}
 						l20:
 							{
-								t127 := int32(load32(mem, uint32(v3+i32(368))))
+								t127 := int32(load32(mem, uint32(v3+i32(376))))
 								t128 := m._rlk_holder_witnesses(v9)
 								mem = m.memory
 								if t127&t128 != 0 {
@@ -55930,8 +55955,8 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 								t130 := m._has_lasting_candidate(v2)
 								mem = m.memory
 								v1 = t130
-								store32(mem, uint32(v3+i32(372)), uint32(i32(0)))
-								v8 = v3 + i32(393)
+								store32(mem, uint32(v3+i32(380)), uint32(i32(0)))
+								v8 = v3 + i32(401)
 								t131 := int32(mem[uint32(v8)])
 								mem[uint32(v8)] = byte(v1 | t131)
 								v26 = v14 + i32(168)
@@ -55946,13 +55971,13 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							}
 						l37:
 							v18 = i32(3)
-							t134 := int32(mem[uint32(v3+i32(392))])
+							t134 := int32(mem[uint32(v3+i32(400))])
 							if t134 != 0 {
 								goto l29
 							}
 							t135 := int64(load64(mem, uint64(uint32(v2))+8))
 							v16 = t135
-							t136 := int64(load64(mem, uint32(v3+i32(376))))
+							t136 := int64(load64(mem, uint32(v3+i32(384))))
 							v19 = v16 - t136
 							p137 := v19
 							if uint64(v19) > uint64(v16) {
@@ -55964,7 +55989,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 							if uint64(p137) >= uint64(int64(uint64(t140*i64(1000))>>1)) {
 								goto l29
 							}
-							t141 := int32(mem[uint32(v3+i32(393))])
+							t141 := int32(mem[uint32(v3+i32(401))])
 							if t141 == 0 {
 								goto l19
 							}
@@ -56147,7 +56172,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				v16 = i64(-1)
 				goto l54
 			l53:
-				t167 := int64(load64(mem, uint64(uint32(v3))+72))
+				t167 := int64(load64(mem, uint64(uint32(v3))+80))
 				v16 = t167
 				if v16 != i64(-1) {
 					goto l55
@@ -56156,7 +56181,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				v16 = t168
 			}
 		l54:
-			store64(mem, uint64(uint32(v3))+72, uint64(v16))
+			store64(mem, uint64(uint32(v3))+80, uint64(v16))
 		l55:
 			v1 = i32(1)
 			{
@@ -56208,7 +56233,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 						t180 := int32(load32(mem, uint64(uint32(v13))+216))
 						v13 = t180
 						t181 := int32(load32(mem, uint64(uint32(v13))+84))
-						t182 := int32(load32(mem, uint32(v3+i32(372))))
+						t182 := int32(load32(mem, uint32(v3+i32(380))))
 						v10 = t182
 						v12 = t181 & v10
 						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
@@ -56275,11 +56300,11 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 						if v15 == 0 {
 							goto l65
 						}
-						t189 := int32(load32(mem, uint64(uint32(v3))+56))
+						t189 := int32(load32(mem, uint64(uint32(v3))+64))
 						v8 = t189
 					}
 				l65:
-					store32(mem, uint64(uint32(v3))+56, uint32(v8))
+					store32(mem, uint64(uint32(v3))+64, uint32(v8))
 					mem[uint32(v26)] = byte(v15)
 					m._rlk_lock_hold_back(v14, v11)
 					mem = m.memory
@@ -56344,7 +56369,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			t205 := m.t0[uint(t204)].(func(int32) int64)(t202)
 			mem = m.memory
 			v16 = t205
-			t206 := int64(load64(mem, uint64(uint32(v3))+48))
+			t206 := int64(load64(mem, uint64(uint32(v3))+56))
 			t207 := v3
 			v19 = t206
 			v20 = v19 << 1
@@ -56352,8 +56377,8 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			if uint64(v20) < uint64(i64(500000)) {
 				p208 = v20
 			}
-			store64(mem, uint64(uint32(t207))+48, uint64(p208))
-			t209 := int64(load64(mem, uint32(v3+i32(384))))
+			store64(mem, uint64(uint32(t207))+56, uint64(p208))
+			t209 := int64(load64(mem, uint32(v3+i32(392))))
 			t210 := v1 + i32(96)
 			t211 := v3
 			v20 = t209
@@ -56379,7 +56404,7 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 			if uint64(v16) < uint64(v20) {
 				p217 = p216
 			}
-			t218 := int32(mem[uint64(uint32(v3))+82])
+			t218 := int32(mem[uint64(uint32(v3))+90])
 			p219 := v19
 			if t218 != 0 {
 				p219 = p217
@@ -56429,11 +56454,11 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			t10 := int32(load32(mem, uint64(uint32(v0))+12))
 			v2 = t10
 			{
-				t11 := int32(mem[uint32(v4+i32(82))])
+				t11 := int32(mem[uint32(v4+i32(90))])
 				if t11 == 0 {
 					goto l3
 				}
-				t12 := int32(mem[uint32(v4+i32(392))])
+				t12 := int32(mem[uint32(v4+i32(400))])
 				if t12 != 0 {
 					goto l2
 				}
@@ -56522,11 +56547,11 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 		{
 			t35 := int32(load32(mem, uint32(v3)))
 			v3 = t35
-			t36 := int32(mem[uint32(v3+i32(82))])
+			t36 := int32(mem[uint32(v3+i32(90))])
 			if t36 == 0 {
 				goto l6
 			}
-			t37 := int32(load32(mem, uint32(v3+i32(372))))
+			t37 := int32(load32(mem, uint32(v3+i32(380))))
 			v2 = t37
 		}
 	l6:
@@ -56561,71 +56586,81 @@ func (m *Module) _rlk_taken_begin(v0 int32) {
 	var v1 int32
 	var v2, v3, v4, v5 int64
 	mem := m.memory
-	store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
-	store64(mem, uint64(uint32(v0))+400, uint64(i64(0)))
-	store64(mem, uint64(uint32(v0))+72, uint64(i64(-1)))
-	store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
-	mem[uint32(v0+i32(82))] = byte(i32(0))
+	store64(mem, uint64(uint32(v0))+56, uint64(i64(2000)))
+	store64(mem, uint64(uint32(v0))+408, uint64(i64(0)))
+	store64(mem, uint64(uint32(v0))+80, uint64(i64(-1)))
+	store32(mem, uint64(uint32(v0))+64, uint32(i32(0)))
+	mem[uint32(v0+i32(90))] = byte(i32(0))
+	t0 := int32(load32(mem, uint64(uint32(v0))+32))
+	t1 := int32(load32(mem, uint64(uint32(t0))+216))
+	t2 := v0
+	v1 = t1
+	t3 := int32(load32(mem, uint64(uint32(v1))+4))
+	t4 := int32(load32(mem, uint32(v1)))
+	t5 := int32(load32(mem, uint32(t4)))
+	t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+	mem = m.memory
+	store64(mem, uint64(uint32(t2))+48, uint64(t6))
 	{
-		t0 := int32(load32(mem, uint64(uint32(v0))+32))
-		v1 = t0
-		t1 := int32(mem[uint64(uint32(v1))+228])
-		if t1 == i32(1) {
+		t7 := int32(load32(mem, uint64(uint32(v0))+32))
+		v1 = t7
+		t8 := int32(mem[uint64(uint32(v1))+228])
+		if t8 == i32(1) {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(v1))+220))
-		store32(mem, uint64(uint32(t2))+28, uint32(i32(0)))
+		t9 := int32(load32(mem, uint64(uint32(v1))+220))
+		store32(mem, uint64(uint32(t9))+28, uint32(i32(0)))
 	}
 l0:
-	t3 := int32(load32(mem, uint64(uint32(v1))+216))
-	v1 = t3
-	t4 := int32(load32(mem, uint64(uint32(v1))+4))
-	t5 := int32(load32(mem, uint32(v1)))
-	t6 := int32(load32(mem, uint32(t5)))
-	t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
+	t10 := int32(load32(mem, uint64(uint32(v1))+216))
+	v1 = t10
+	t11 := int32(load32(mem, uint64(uint32(v1))+4))
+	t12 := int32(load32(mem, uint32(v1)))
+	t13 := int32(load32(mem, uint32(t12)))
+	t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
 	mem = m.memory
-	v2 = t7
-	t8 := int64(load64(mem, uint64(uint32(v0))+48))
-	t9 := v0
-	v3 = t8
+	v2 = t14
+	t15 := int64(load64(mem, uint64(uint32(v0))+56))
+	t16 := v0
+	v3 = t15
 	v4 = v3 << 1
-	p10 := i64(500000)
+	p17 := i64(500000)
 	if uint64(v4) < uint64(i64(500000)) {
-		p10 = v4
+		p17 = v4
 	}
-	store64(mem, uint64(uint32(t9))+48, uint64(p10))
-	t11 := int64(load64(mem, uint32(v0+i32(384))))
-	t12 := v1 + i32(96)
-	t13 := v0
-	v4 = t11
-	t14 := int64(load32(mem, uint32(v1+i32(16))))
-	v5 = v4 + t14*i64(1000)
-	p15 := v5
+	store64(mem, uint64(uint32(t16))+56, uint64(p17))
+	t18 := int64(load64(mem, uint32(v0+i32(392))))
+	t19 := v1 + i32(96)
+	t20 := v0
+	v4 = t18
+	t21 := int64(load32(mem, uint32(v1+i32(16))))
+	v5 = v4 + t21*i64(1000)
+	p22 := v5
 	if uint64(v5) < uint64(v4) {
-		p15 = i64(-1)
+		p22 = i64(-1)
 	}
-	v4 = p15
-	t16 := v4
+	v4 = p22
+	t23 := v4
 	v3 = v2 + v3
-	p17 := v3
+	p24 := v3
 	if uint64(v3) < uint64(v2) {
-		p17 = i64(-1)
+		p24 = i64(-1)
 	}
-	v3 = p17
-	p18 := v3
+	v3 = p24
+	p25 := v3
 	if uint64(v4) < uint64(v3) {
-		p18 = t16
+		p25 = t23
 	}
-	p19 := v3
+	p26 := v3
 	if uint64(v2) < uint64(v4) {
-		p19 = p18
+		p26 = p25
 	}
-	t20 := int32(mem[uint64(uint32(v0))+82])
-	p21 := v3
-	if t20 != 0 {
-		p21 = p19
+	t27 := int32(mem[uint64(uint32(v0))+90])
+	p28 := v3
+	if t27 != 0 {
+		p28 = p26
 	}
-	m._rlk_timer_set(t12, t13, p21)
+	m._rlk_timer_set(t19, t20, p28)
 }
 func (m *Module) _rlk_taken_end(v0 int32) {
 	var v1 int32
@@ -56730,7 +56765,7 @@ func (m *Module) _has_lasting_candidate(v0 int32) int32 {
 		v3 = v0 + i32(24)
 		v4 = i64(-1)
 		v5 = i32(0)
-		v6 = i32(424)
+		v6 = i32(432)
 		v7 = i32(32)
 		v2 = i32(0)
 	l4:
@@ -56738,7 +56773,7 @@ func (m *Module) _has_lasting_candidate(v0 int32) int32 {
 			{
 				t2 := int32(load32(mem, uint32(v0)))
 				v8 = t2
-				t3 := int32(load32(mem, uint64(uint32(v8))+400))
+				t3 := int32(load32(mem, uint64(uint32(v8))+408))
 				if i32_shr_u(t3, v2)&i32(1) == 0 {
 					goto l2
 				}
@@ -56811,13 +56846,13 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				mem[uint32(v0+i32(82))] = byte(i32(0))
+				mem[uint32(v0+i32(90))] = byte(i32(0))
 				goto l1
 			}
 		l0:
 			v6 = i64(-1)
 			v7 = i32(0)
-			v8 = i32(424)
+			v8 = i32(432)
 			v9 = i32(32)
 			v10 = i32(0)
 		l4:
@@ -56825,7 +56860,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				{
 					t4 := int32(load32(mem, uint32(v1)))
 					v11 = t4
-					t5 := int32(load32(mem, uint64(uint32(v11))+400))
+					t5 := int32(load32(mem, uint64(uint32(v11))+408))
 					if i32_shr_u(t5, v10)&i32(1) == 0 {
 						goto l2
 					}
@@ -56860,22 +56895,22 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 				}
 			}
 			v10 = i32(0)
-			mem[uint32(v0+i32(82))] = byte(i32(0))
+			mem[uint32(v0+i32(90))] = byte(i32(0))
 			if v9 == i32(32) {
 				goto l1
 			}
 			m._rival_on(v2, v1, v9)
 			mem = m.memory
-			memory_copy(mem, uint32(v0+i32(80)), uint32(v2), uint32(i32(320)))
-			store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
-			t9 := int32(mem[uint64(uint32(v0))+82])
+			memory_copy(mem, uint32(v0+i32(88)), uint32(v2), uint32(i32(320)))
+			store64(mem, uint64(uint32(v0))+56, uint64(i64(2000)))
+			t9 := int32(mem[uint64(uint32(v0))+90])
 			if t9 != 0 {
 				goto l5
 			}
 		}
 	l1:
 		{
-			t10 := int32(load32(mem, uint64(uint32(v0))+56))
+			t10 := int32(load32(mem, uint64(uint32(v0))+64))
 			if t10&(v5^i32(-1)) == 0 {
 				goto l6
 			}
@@ -56916,7 +56951,7 @@ func (m *Module) _seek_rival(v0, v1 int32) int32 {
 	l7:
 		t17 := int64(load64(mem, uint64(uint32(v1))+8))
 		v12 = t17
-		t18 := int64(load64(mem, uint64(uint32(v0))+64))
+		t18 := int64(load64(mem, uint64(uint32(v0))+72))
 		v6 = v12 - t18
 		p19 := v6
 		if uint64(v6) > uint64(v12) {
@@ -56961,10 +56996,10 @@ func (m *Module) _rival_on(v0, v1, v2 int32) {
 	t5 := int32(load32(mem, uint32(v1)))
 	t6 := v0
 	v2 = t5 + v2<<5
-	t7 := int64(load64(mem, uint32(v2+i32(416))))
+	t7 := int64(load64(mem, uint32(v2+i32(424))))
 	v7 = t7
 	store64(mem, uint64(uint32(t6))+296, uint64(v7))
-	t8 := int64(load64(mem, uint32(v2+i32(424))))
+	t8 := int64(load64(mem, uint32(v2+i32(432))))
 	t9 := v0
 	v8 = t8
 	store64(mem, uint64(uint32(t9))+304, uint64(v8))
@@ -62119,7 +62154,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							goto l53
 						}
 						t112 := int32(load32(mem, uint32(v13)))
-						t113 := m._rlk_calloc(t112, i32(1432))
+						t113 := m._rlk_calloc(t112, i32(1440))
 						mem = m.memory
 						t114 := v13
 						v6 = t113
