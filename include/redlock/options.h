@@ -68,9 +68,11 @@ struct redlock_lock_options {
 	bool per_thread;
 	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
 	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
-	 * one of several machines should do. It has no effect without a wait, so allow several
-	 * seconds, and treat every other failure as an error. The wait continues while competing
-	 * clients split the votes, and while too few nodes can vote. It fails with
+	 * one of several machines should do. No other case is reported as REDLOCK_EHELD, so treat
+	 * every other failure as an error, and allow a wait of several seconds. Without a wait, the
+	 * lock tries once, and then takes up to four node timeouts to confirm the holder; a refusal
+	 * that is not confirmed gives REDLOCK_ETIMEDOUT or REDLOCK_ENOQUORUM. The wait continues
+	 * while competing clients split the votes, and while too few nodes can vote. It fails with
 	 * REDLOCK_ENOQUORUM if another owner may have held the lock in the meantime, because the
 	 * work may already have been done. Readers do not count as another owner, and for a lock on
 	 * several resources only the first resource is considered. Identifying the owner requires

@@ -88,7 +88,8 @@ struct rlk_acquiring {
 	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
 	bool held_back;		     /* It begins no attempt for now: taken.c. */
 	bool blind;		     /* It is held back because the holder cannot be read. */
-	int8_t last_status;	     /* What the replies last showed; 0: nothing yet. */
+	bool only_confirms; /* It tries once, and waits only for taken.c to check a refusal. */
+	int8_t last_status; /* What the replies last showed; 0: nothing yet. */
 };
 
 /* While it has the lease. */

@@ -6,22 +6,18 @@
  *
  * A refusal does not prove that another machine has won, because simultaneous attempts split the
  * votes. So after its first failed attempt, the lock reads the key on all nodes at increasing
- * intervals. Each such survey is called a *look*. The lock keeps trying until a look finds a
- * *rival*: another owner whose keys may form a quorum. The lock is then *held back*, which means
- * that it leaves the queues and starts no attempt. Later looks decide the outcome:
+ * intervals. Each such survey is called a *look*, and answers two separate questions.
  *
- *   the rival is seen on a quorum twice, and outlasts a node timeout     REDLOCK_EHELD
- *   it disappears within a node timeout                                  try again
- *   it disappears later, without having been seen on a quorum            REDLOCK_ENOQUORUM
+ * May this machine still run the job? A node becomes *suspect* if it has refused the lock, or shows
+ * a key that may be part of a lease. It is cleared when it is read without such a key, or when a
+ * quorum rules out every lease; a failed read clears nothing. While any node is suspect, the lock
+ * is *in doubt*, and is held back: it leaves the queues and starts no attempt. A long doubt may
+ * have been a run of the job, so the acquire fails with REDLOCK_ENOQUORUM when that doubt ends.
+ * This does not depend on whose keys they are, so one owner cannot hide another.
  *
- * If the rival may have early votes, the last two rows add a connect timeout to that limit. In the
- * third case, the rival may have held the lock and run the job while some nodes were down or had
- * restarted, so acquiring the lock afterward could run the job again.
- *
- * While nodes are down, the keys of several owners may each form a quorum. The lock records the age
- * of all these *candidates* and chooses the oldest as its rival, because a series of short attempts
- * could otherwise hide a lease until it expires. For the same reason, it remembers if another
- * candidate outlasts an attempt while the rival's own nodes cannot be read.
+ * May it skip the job? Only if one owner, the *rival*, is seen on a quorum twice, a node timeout
+ * apart. Nothing else makes the acquire fail with REDLOCK_EHELD. Losing track of a rival only
+ * delays that.
  *
  * Keys on a quorum prove an attempt, not a win, because the replies may have arrived too late. A
  * failed attempt is normally released within a node timeout, but a release can be delayed
@@ -31,14 +27,9 @@
  * broke during an attempt cannot be sure about its own keys, so it gives up only for a rival that
  * has outlasted the longest TTL.
  *
- * A failed look does not mean that there is no rival. If too few nodes show which key caused the
- * refusal, or what has happened to the rival, the lock is *blind*, and is held back until a look
- * succeeds. If half a TTL has passed by then and the keys have disappeared, the acquire fails with
- * REDLOCK_ENOQUORUM. It also fails if the nodes reply with errors for a node timeout, because
- * waiting does not fix a missing permission, for example. */
+ * docs/model/once_run.pml and once_skip.pml check the two answers. */
 #include "taken.h"
 
-#include "hash.h"
 #include "holder.h"
 #include "validity.h"
 #include "votes.h"
@@ -91,94 +82,27 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 	return rlk_holder_nodes(survey, node) & ~rlk_holder_unknown(survey);
 }
 
-/* A key that is missing has not necessarily been released. If the node has lost its data since the
- * key was seen, the holder will restore it. */
-static bool may_be_restored(const struct rlk_taken_look *look, unsigned node)
-{
-	const struct rlk_finding *finding = &look->survey.findings[node];
-	uint64_t guard_until_us = look->survey.cluster->nodes[node].guard_until_us;
-
-	return !finding->answered ||
-	       (finding->guarded && guard_until_us != look->taken->candidates[node].guard_until_us);
-}
-
-/* A lease may appear on different nodes at different times, so date the candidate on @node from the
- * first time that its owner was seen on any of the @known nodes. */
-static void inherit_age(struct rlk_taken *taken, unsigned node, uint32_t known)
-{
-	struct rlk_candidate *candidate = &taken->candidates[node];
-	unsigned i;
-
-	for (i = 0; i < RLK_NODES_MAX; i++) {
-		const struct rlk_candidate *other = &taken->candidates[i];
-
-		if ((known >> i & 1) != 0 && other->owner == candidate->owner &&
-		    other->seen_us < candidate->seen_us) {
-			candidate->asked_us = other->asked_us;
-			candidate->seen_us = other->seen_us;
-		}
-	}
-}
-
-/* Record the keys in this look that may be part of a lease. A known candidate keeps its age. */
-static void update_candidates(struct rlk_taken *taken, const struct rlk_taken_look *look)
+/* Returns the nodes with a key that may be part of another owner's lease. */
+static uint32_t find_keys(const struct rlk_taken_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
-	struct rlk_candidate found = {
-		.asked_us = taken->lock->acquiring.blind ? taken->blind_since_us : survey->start_us,
-		.seen_us = rlk_now(survey->cluster),
-	};
-	uint32_t before = taken->candidate_nodes | taken->missing_nodes;
-	unsigned i;
+	uint32_t keys = 0;
 
-	taken->candidate_nodes = taken->missing_nodes = 0;
-	for (i = 0; i < survey->node_count; i++) {
-		const struct rlk_finding *key = &survey->findings[i];
-		size_t len = key->owner_len < RLK_OWNER_MAX ? key->owner_len : RLK_OWNER_MAX;
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		uint32_t nodes = has_other_owner(look, i) ? rlk_holder_nodes(survey, i) : 0;
 
-		if (!has_other_owner(look, i) || key->barred ||
-		    !rlk_holder_may_hold(survey, rlk_holder_nodes(survey, i))) {
-			taken->missing_nodes |= before & (uint32_t)may_be_restored(look, i) << i;
-			continue;
-		}
-		found.owner = rlk_hash(survey->cluster->names_seed, key->owner, len);
-		found.guard_until_us = survey->cluster->nodes[i].guard_until_us;
-		if ((before >> i & 1) == 0 || taken->candidates[i].owner != found.owner) {
-			taken->candidates[i] = found;
-			inherit_age(taken, i, before);
-		}
-		taken->candidate_nodes |= UINT32_C(1) << i;
-	}
-}
-
-/* Returns the node with the oldest candidate, or RLK_NODES_MAX if there is none. Ties go to the
- * owner with the most keys. Unless @only_owner is NULL, all other owners are ignored. */
-static unsigned find_rival(const struct rlk_taken_look *look, const struct rlk_finding *only_owner)
-{
-	const struct rlk_survey *survey = &look->survey;
-	uint64_t seen_us, oldest_us = RLK_NEVER;
-	unsigned i, keys, max_keys = 0, rival = RLK_NODES_MAX;
-
-	for (i = 0; i < survey->node_count; i++) {
-		if ((look->taken->candidate_nodes >> i & 1) == 0 ||
-		    (only_owner != NULL && !rlk_is_same_owner(&survey->findings[i], only_owner))) {
-			continue;
-		}
-		seen_us = look->taken->candidates[i].seen_us;
-		keys = rlk_count(rlk_holder_nodes(survey, i));
-		if (seen_us < oldest_us || (seen_us == oldest_us && keys > max_keys)) {
-			oldest_us = seen_us;
-			max_keys = keys;
-			rival = i;
+		if (nodes != 0 && rlk_holder_may_hold(survey, nodes)) {
+			keys |= nodes;
 		}
 	}
-	return rival;
+	return keys;
 }
 
-/* Are @voters a quorum? A holder may use only one of our two lists of nodes. However, two clients
- * that have split the votes may also have one list each, so a majority of one list is enough only
- * if no third owner has a key. */
-static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
+/* Are @voters a quorum for @owner? A holder may use only one of our two lists of nodes. However,
+ * two clients that have split the votes may also have one list each, so a majority of one list is
+ * enough only if no third owner has a key. */
+static bool is_quorum(const struct rlk_taken_look *look, const struct rlk_finding *owner,
+		      uint32_t voters)
 {
 	const struct rlk_survey *survey = &look->survey;
 	unsigned i;
@@ -188,11 +112,17 @@ static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 	}
 	for (i = 0; i < survey->node_count; i++) {
 		if (survey->findings[i].held && !is_ours(look, i) &&
-		    !rlk_is_same_owner(&survey->findings[i], &look->taken->rival.key)) {
+		    !rlk_is_same_owner(&survey->findings[i], owner)) {
 			return false;
 		}
 	}
 	return rlk_lists_any_agrees(&survey->cluster->lists, voters);
+}
+
+/* Has the node's connection broken during this acquire? Another server may answer now. */
+static bool may_have_changed(const struct rlk_taken *taken, const struct rlk_node *node)
+{
+	return node->lost_us >= taken->lock->asked_us;
 }
 
 /* A release goes to a group's current master, but the other list may still lead to the former one.
@@ -200,10 +130,10 @@ static bool is_quorum(const struct rlk_taken_look *look, uint32_t voters)
 static bool may_have_left_key(const struct rlk_taken *taken, const struct rlk_node *node)
 {
 	return node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
-	       node->lost_us >= taken->began_us;
+	       may_have_changed(taken, node);
 }
 
-/* Returns true if this lock is held back for a rival, and its own keys cannot form a quorum, even
+/* Returns true if this lock is held back, and its own keys cannot form a quorum, even
  * counting those whose release is still pending. */
 static bool has_withdrawn(const struct rlk_taken *taken)
 {
@@ -217,158 +147,111 @@ static bool has_withdrawn(const struct rlk_taken *taken)
 			<< i;
 		unreleased |= (uint32_t)may_have_left_key(taken, &cluster->nodes[i]) << i;
 	}
-	return taken->rival.key.held && taken->lock->attempt == NULL &&
+	return taken->suspects != 0 && taken->lock->attempt == NULL &&
 	       !rlk_lists_any_agrees(&cluster->lists, unreleased);
+}
+
+/* ---- May this machine still run the job? ----------------------------------------------------- */
+
+/* Returns the nodes that this look clears, unless they have a key. */
+static uint32_t find_cleared(const struct rlk_taken *taken, const struct rlk_survey *survey)
+{
+	uint32_t cleared = rlk_holder_witnesses(survey);
+
+	if (!rlk_holder_may_hold(survey, 0)) {
+		return RLK_ALL_NODES;
+	}
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		if (survey->findings[i].guarded &&
+		    may_have_changed(taken, &survey->cluster->nodes[i])) {
+			cleared &= ~(UINT32_C(1) << i);
+		}
+	}
+	return cleared;
+}
+
+/* A doubt is too long if keys are still there after the time that an attempt can take, which
+ * includes waiting for a connection. Whatever the looks show, it is too long after half a TTL. */
+static void update_doubt(struct rlk_taken *taken, const struct rlk_taken_look *look, uint32_t keys,
+			 bool is_handover)
+{
+	const struct rlk_survey *survey = &look->survey;
+	const struct rlk_config *config = &survey->cluster->config;
+	uint64_t attempt_us = rlk_us(config->connect_timeout_ms) + rlk_us(config->node_timeout_ms);
+	uint64_t half_ttl_us = rlk_us(taken->lock->config.ttl_ms) / 2;
+
+	if (taken->suspects != 0 && rlk_until(look->read_us, taken->asked_us) >= half_ttl_us) {
+		taken->may_have_run = true;
+	}
+	if (taken->suspects == 0 || is_handover) {
+		taken->asked_us = survey->start_us;
+		taken->seen_us = rlk_now(survey->cluster);
+		taken->pause_us = keys != 0 ? LOOK_MIN_US : taken->pause_us;
+	}
+	if (keys != 0 && rlk_until(survey->start_us, taken->seen_us) >= attempt_us) {
+		taken->may_have_run = true;
+	}
+	taken->suspects |= look->refusers;
+	taken->suspects &= ~find_cleared(taken, survey);
+	taken->suspects |= keys;
+}
+
+/* ---- May it skip the job? -------------------------------------------------------------------- */
+
+enum sighting {
+	SEES_NO_WINNER,
+	/* The last look found one owner on a quorum, and this one finds another. The new owner
+	 * cannot have had a lease before, so the doubt starts afresh. */
+	SEES_HANDOVER,
+	SEES_WINNER
+};
+
+/* Returns a node whose key is another owner's and on a quorum, or RLK_NODES_MAX. */
+static unsigned find_rival(const struct rlk_taken_look *look)
+{
+	const struct rlk_survey *survey = &look->survey;
+
+	for (unsigned i = 0; i < survey->node_count; i++) {
+		if (has_other_owner(look, i) &&
+		    is_quorum(look, &survey->findings[i], find_voters(survey, i))) {
+			return i;
+		}
+	}
+	return RLK_NODES_MAX;
+}
+
+static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_taken_look *look)
+{
+	const struct rlk_survey *survey = &look->survey;
+	const struct rlk_config *config = &survey->cluster->config;
+	uint64_t age_us = rlk_until(survey->start_us, rival->seen_us);
+	/* Only a winner's keys last longer than the longest TTL. */
+	bool has_won = age_us > rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
+	uint32_t before = rival->voters;
+	unsigned node = find_rival(look);
+
+	if (node == RLK_NODES_MAX) {
+		rival->voters = 0;
+		return SEES_NO_WINNER;
+	}
+	rival->voters = find_voters(survey, node);
+	if (!rival->key.held || !rlk_is_same_owner(&survey->findings[node], &rival->key)) {
+		rival->key = survey->findings[node];
+		rival->seen_us = rlk_now(survey->cluster);
+		return before != 0 ? SEES_HANDOVER : SEES_NO_WINNER;
+	}
+	if (age_us >= rlk_us(config->node_timeout_ms) && (look->has_withdrawn || has_won) &&
+	    is_quorum(look, &rival->key, before & rival->voters)) {
+		return SEES_WINNER;
+	}
+	return SEES_NO_WINNER;
 }
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Returns the time by which the rival's keys should be released if its attempt has failed. */
-static uint64_t attempt_timeout_us(const struct rlk_rival *rival, const struct rlk_config *config)
-{
-	return rlk_later(rival->seen_us, rlk_us(config->node_timeout_ms));
-}
-
-/* An attempt with early votes needs every node, and waits for one that is connecting, even if the
- * guard ends meanwhile. A client that has only just started cannot know that there was a guard, but
- * is then waiting for the same node. The master of a group never votes early. */
-static bool may_have_early_votes(const struct rlk_rival *rival, const struct rlk_cluster *cluster)
-{
-	uint64_t began_us = rlk_until(rival->asked_us, rlk_us(cluster->config.connect_timeout_ms));
-	unsigned i;
-
-	for (i = 0; i < cluster->node_count; i++) {
-		const struct rlk_node *node = &cluster->nodes[i];
-
-		if (((rival->nodes >> i & 1) != 0 && node->term.group == NULL &&
-		     rlk_node_guarded(node, began_us)) ||
-		    (node->state == RLK_CONNECTING && node->counts.ups == 0)) {
-			return true;
-		}
-	}
-	return false;
-}
-
-static bool has_outlasted_attempt(const struct rlk_rival *rival, const struct rlk_survey *survey)
-{
-	const struct rlk_config *config = &survey->cluster->config;
-	bool is_early = may_have_early_votes(rival, survey->cluster);
-	uint64_t connect_us = is_early ? rlk_us(config->connect_timeout_ms) : 0;
-
-	return survey->start_us >= rlk_later(attempt_timeout_us(rival, config), connect_us);
-}
-
-/* Describe the candidate that this look has found on @node as a rival. */
-static struct rlk_rival rival_on(const struct rlk_taken_look *look, unsigned node)
-{
-	const struct rlk_survey *survey = &look->survey;
-	struct rlk_rival rival = {
-		.key = survey->findings[node],
-		.nodes = rlk_holder_nodes(survey, node),
-		.voters = find_voters(survey, node),
-		.asked_us = look->taken->candidates[node].asked_us,
-		.seen_us = look->taken->candidates[node].seen_us,
-	};
-
-	rival.outlasted_attempt = has_outlasted_attempt(&rival, survey);
-	return rival;
-}
-
-static void choose_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
-{
-	unsigned node = find_rival(look, NULL);
-
-	taken->rival.key.held = false;
-	if (node != RLK_NODES_MAX) {
-		taken->rival = rival_on(look, node);
-		taken->pause_us = LOOK_MIN_US;
-	}
-}
-
-/* Has the oldest candidate in this look outlasted an attempt? */
-static bool has_lasting_candidate(const struct rlk_taken_look *look)
-{
-	unsigned node = find_rival(look, NULL);
-
-	return node != RLK_NODES_MAX && rival_on(look, node).outlasted_attempt;
-}
-
-/* Updates the rival, which this look has found again on @node. Returns true if it has won. */
-static bool confirm_rival(struct rlk_taken *taken, const struct rlk_taken_look *look, unsigned node)
-{
-	struct rlk_rival *rival = &taken->rival;
-	const struct rlk_config *config = &look->survey.cluster->config;
-	uint32_t before = rival->voters;
-	/* Only a winner renews its keys. */
-	bool has_won = rlk_until(look->survey.start_us, rival->seen_us) >
-		       rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
-
-	rival->nodes = rlk_holder_nodes(&look->survey, node);
-	rival->voters = find_voters(&look->survey, node);
-	rival->outlasted_attempt |= has_outlasted_attempt(rival, &look->survey);
-	return look->survey.start_us >= attempt_timeout_us(rival, config) &&
-	       (look->has_withdrawn || has_won) && is_quorum(look, before & rival->voters);
-}
-
-/* Could a lease have been acquired and released between @since_us and the replies to this look? */
-static bool may_have_missed_lease(const struct rlk_taken_look *look, uint64_t since_us)
-{
-	return rlk_until(look->read_us, since_us) >= rlk_us(look->taken->lock->config.ttl_ms) / 2;
-}
-
-enum verdict {
-	VERDICT_UNDECIDED,    /* Keep going; taken->rival is up to date. */
-	VERDICT_BLIND,	      /* Too few nodes could be read. */
-	VERDICT_HELD,	      /* The rival has won. */
-	VERDICT_MAY_HAVE_HELD /* Keys that have disappeared may have been a lease. */
-};
-
-/* Evaluate a look when there is no current rival. */
-static enum verdict seek_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
-{
-	const struct rlk_lock *lock = taken->lock;
-	uint32_t witnesses = rlk_holder_witnesses(&look->survey);
-
-	choose_rival(taken, look);
-	if (taken->rival.key.held) {
-		return VERDICT_UNDECIDED;
-	}
-	if ((taken->unread_nodes & ~witnesses) != 0 &&
-	    !rlk_lists_agree(&lock->cluster->lists, witnesses)) {
-		return VERDICT_BLIND;
-	}
-	return lock->acquiring.blind && may_have_missed_lease(look, taken->blind_since_us)
-		       ? VERDICT_MAY_HAVE_HELD
-		       : VERDICT_UNDECIDED;
-}
-
-/* Evaluate a look when an earlier one has found a rival. */
-static enum verdict follow_rival(struct rlk_taken *taken, const struct rlk_taken_look *look)
-{
-	struct rlk_rival *rival = &taken->rival;
-	unsigned node = find_rival(look, &rival->key);
-
-	if (node != RLK_NODES_MAX) {
-		return confirm_rival(taken, look, node) ? VERDICT_HELD : VERDICT_UNDECIDED;
-	}
-	if ((rival->nodes & rlk_holder_witnesses(&look->survey)) == 0 &&
-	    rlk_holder_may_hold(&look->survey, 0)) {
-		rival->hides_lease |= has_lasting_candidate(look);
-		rival->voters = 0;
-		return VERDICT_BLIND;
-	}
-	if (rival->outlasted_attempt || may_have_missed_lease(look, rival->asked_us)) {
-		return VERDICT_MAY_HAVE_HELD;
-	}
-	if (rival->hides_lease && !has_lasting_candidate(look)) {
-		return VERDICT_MAY_HAVE_HELD;
-	}
-	return seek_rival(taken, look);
-}
-
-/* Have error replies prevented every look from reading a quorum for a node timeout? Errors from a
- * node that cannot vote, for example because it is loading its data, do not count: that is an
- * outage, which may be temporary. */
+/* Have error replies prevented every look from reading a quorum for a node timeout? Waiting does
+ * not fix a missing permission, for example. Errors from a node that cannot vote, such as one that
+ * is loading its data, do not count: that is an outage, which may be temporary. */
 static bool errors_persist(struct rlk_taken *taken, const struct rlk_survey *survey)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
@@ -415,33 +298,37 @@ static bool shows_end_of_outage(const struct rlk_taken *taken)
 	const struct rlk_lock *lock = taken->lock;
 
 	return lock->state == RLK_PAUSING && lock->acquiring.last_status == REDLOCK_ENOQUORUM &&
-	       taken->rival.key.held && rlk_lists_agree(&lock->cluster->lists, taken->rival.voters);
+	       rlk_lists_agree(&lock->cluster->lists, taken->rival.voters);
 }
 
 static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 {
 	struct rlk_lock *lock = taken->lock;
-	enum verdict verdict =
-		taken->rival.key.held ? follow_rival(taken, look) : seek_rival(taken, look);
-	bool was_blind = lock->acquiring.blind, is_blind = verdict == VERDICT_BLIND;
-	bool holds_back = is_blind || taken->rival.key.held;
-	bool is_unreadable = errors_persist(taken, &look->survey) && holds_back;
-	bool reports = is_unreadable || is_blind || (was_blind && verdict != VERDICT_MAY_HAVE_HELD);
+	enum sighting sighting = follow_rival(&taken->rival, look);
+	uint32_t keys = find_keys(look);
+	bool in_doubt, is_blind, is_unreadable, is_too_late, reports;
 
-	if (verdict != VERDICT_MAY_HAVE_HELD && shows_end_of_outage(taken)) {
+	update_doubt(taken, look, keys, sighting == SEES_HANDOVER);
+	in_doubt = taken->suspects != 0;
+	is_blind = in_doubt && keys == 0;
+	is_unreadable = errors_persist(taken, &look->survey) && in_doubt;
+	is_too_late = taken->may_have_run && !in_doubt;
+	reports = is_unreadable || is_blind || (lock->acquiring.blind && !is_too_late);
+	if (shows_end_of_outage(taken)) {
 		rlk_votes_note_why(lock, REDLOCK_EHELD);
 		reports = true;
 	}
-	if (verdict == VERDICT_HELD) {
+	if (sighting == SEES_WINNER) {
 		rlk_lock_end(lock, REDLOCK_EHELD);
-	} else if (verdict == VERDICT_MAY_HAVE_HELD || is_unreadable) {
+	} else if (is_too_late || is_unreadable) {
 		lock->reason = REDLOCK_EHELD;
 		rlk_lock_end(lock, REDLOCK_ENOQUORUM);
+	} else if (lock->acquiring.only_confirms && !in_doubt) {
+		rlk_lock_end(lock, REDLOCK_ETIMEDOUT);
 	} else {
-		taken->blind_since_us = was_blind ? taken->blind_since_us : look->survey.start_us;
-		taken->unread_nodes = is_blind ? taken->unread_nodes : 0;
+		taken->rival.key.held &= in_doubt;
 		lock->acquiring.blind = is_blind;
-		rlk_lock_hold_back(lock, holds_back);
+		rlk_lock_hold_back(lock, in_doubt);
 	}
 	if (reports && lock->state != RLK_ACQUIRING) {
 		report_look(lock, &look->survey);
@@ -454,7 +341,8 @@ static void schedule_look(struct rlk_taken *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
 	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, taken->pause_us);
-	uint64_t timeout_us = attempt_timeout_us(&taken->rival, &cluster->config);
+	uint64_t timeout_us =
+		rlk_later(taken->rival.seen_us, rlk_us(cluster->config.node_timeout_ms));
 
 	if (taken->rival.key.held && now_us < timeout_us && timeout_us < at_us) {
 		at_us = timeout_us;
@@ -464,13 +352,13 @@ static void schedule_look(struct rlk_taken *taken)
 }
 
 /* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
- * the look until a split vote is mistaken for a missed lease. There is no limit if the rival has
- * already outlasted an attempt, because a slow node may be needed to confirm it. */
+ * the look until a split vote is mistaken for a missed lease. There is no limit if the job may
+ * have run already, because a slow node may be needed to confirm the rival. */
 static void set_look_deadline(struct rlk_taken *taken, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
 
-	if (!taken->timer.armed && !(taken->rival.key.held && taken->rival.outlasted_attempt) &&
+	if (!taken->timer.armed && !taken->may_have_run &&
 	    rlk_lists_agree(&cluster->lists, rlk_holder_witnesses(survey))) {
 		rlk_timer_set(&cluster->timers, &taken->timer,
 			      rlk_later(rlk_now(cluster), rlk_us(taken->lock->config.ttl_ms) / 8));
@@ -494,8 +382,8 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 	if (has_other_owner(look, node) &&
 	    rlk_lists_agree(&survey->cluster->lists,
 			    find_voters(survey, node) &
-				    (look->taken->rival.key.held ? look->taken->rival.voters
-								 : UINT32_MAX))) {
+				    (look->taken->rival.voters != 0 ? look->taken->rival.voters
+								    : UINT32_MAX))) {
 		rlk_survey_settle(survey);
 	}
 }
@@ -509,7 +397,6 @@ static void on_survey_done(struct rlk_survey *survey, bool closed)
 		return;
 	}
 	if (!closed && rlk_lock_wants(taken->lock)) {
-		update_candidates(taken, look);
 		decide(taken, look);
 		schedule_look(taken);
 	}
@@ -525,14 +412,12 @@ static void free_look(struct rlk_survey *survey)
 /* Record the nodes that have refused the lock, because only a look that starts after a refusal can
  * explain it. A lock in the local queue asks no node itself. It counts as refused by all of them if
  * the lock ahead of it was refused, or has the lease. */
-static void collect_refusals(struct rlk_taken *taken)
+static void collect_refusals(struct rlk_taken_look *look, struct rlk_lock *lock)
 {
-	struct rlk_lock *lock = taken->lock;
-
-	taken->unread_nodes |= lock->acquiring.refusers;
+	look->refusers = lock->acquiring.refusers;
 	lock->acquiring.refusers = 0;
 	if (lock->state == RLK_QUEUED && lock->name->why == REDLOCK_EHELD) {
-		taken->unread_nodes |= rlk_lists_nodes(&lock->cluster->lists);
+		look->refusers |= rlk_lists_nodes(&lock->cluster->lists);
 	}
 }
 
@@ -547,7 +432,7 @@ static bool start_look(struct rlk_taken *taken)
 		return false;
 	}
 	look->taken = taken;
-	collect_refusals(taken);
+	collect_refusals(look, taken->lock);
 	look->has_withdrawn = has_withdrawn(taken);
 	look->survey.tries = cluster->config.may_change;
 	look->survey.heard = on_survey_answer;
@@ -560,6 +445,14 @@ static bool start_look(struct rlk_taken *taken)
 
 /* ---- The acquire ----------------------------------------------------------------------------- */
 
+/* The looks begin when the lock has to wait. */
+static bool needs_looks(const struct rlk_lock *lock)
+{
+	return lock->acquiring.deadline_us != 0 &&
+	       (lock->state == RLK_QUEUED || lock->acquiring.last_status != 0 ||
+		lock->acquiring.held_back);
+}
+
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_taken *taken = RLK_CONTAINER_OF(timer, struct rlk_taken, timer);
@@ -570,9 +463,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	}
 	if (taken->look != NULL) {
 		rlk_survey_settle(&taken->look->survey);
-	} else if ((lock->state != RLK_QUEUED && lock->acquiring.last_status == 0 &&
-		    !lock->acquiring.held_back) ||
-		   !start_look(taken)) {
+	} else if (!needs_looks(lock) || !start_look(taken)) {
 		rlk_timer_set(&lock->cluster->timers, timer, rlk_later(now_us, taken->pause_us));
 	}
 }
@@ -586,14 +477,16 @@ void rlk_taken_init(struct rlk_taken *taken, struct rlk_lock *lock, struct rlk_n
 
 void rlk_taken_begin(struct rlk_taken *taken)
 {
+	struct rlk_lock *lock = taken->lock;
+
 	taken->pause_us = LOOK_MIN_US;
-	taken->rival.key.held = false;
-	taken->candidate_nodes = taken->missing_nodes = 0;
-	taken->unread_nodes = 0;
+	taken->rival = (struct rlk_rival){0};
+	taken->suspects = 0;
+	taken->may_have_run = false;
 	taken->errors_since_us = RLK_NEVER;
-	taken->began_us = rlk_now(taken->lock->cluster);
-	if (taken->lock->state != RLK_QUEUED) {
-		taken->lock->name->strays = 0; /* They belong to earlier acquires. */
+	lock->acquiring.only_confirms = lock->acquiring.deadline_us == 0;
+	if (lock->name->keeper == NULL || lock->name->keeper == lock) {
+		lock->name->strays = 0; /* They belong to earlier acquires. */
 	}
 	schedule_look(taken);
 }

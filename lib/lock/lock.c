@@ -185,7 +185,7 @@ int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_
 			rlk_wait_begin(lock);
 			rlk_health_wait_begin(lock);
 		}
-		if (wait_ms != 0 && lock->taken != NULL) {
+		if (lock->taken != NULL) {
 			rlk_taken_begin(lock->taken);
 		}
 	}

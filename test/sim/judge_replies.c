@@ -5,7 +5,7 @@
  *   2. "Free" needs replies from enough nodes that could vote when they replied, to
  *      questions that followed an earlier reply.
  *   3. With unless_held, a refused lock does not try again while all its looks fail.
- *   4. Nor does it go on waiting for a rival whose keys the nodes have reported as gone. */
+ *   4. Nor is it held back once every node that has refused it or shown a key is seen empty. */
 #include "core/votes.h"
 #include "judge.h"
 #include "message.h"
@@ -130,7 +130,7 @@ static void check_rival_is_gone(const struct sim_lock *lock)
 	for (i = 0; i < SIM_NODES_MAX; i++) {
 		empty |= (uint32_t)(lock->replies.empty[i] >= LOOKS) << i;
 	}
-	sim_fail_if(lock->taken->rival.key.held && (lock->replies.shown & ~empty) == 0,
+	sim_fail_if(lock->core->acquiring.held_back && (lock->replies.shown & ~empty) == 0,
 		    "client %u waits for a rival on %s, and the replies say that it is gone",
 		    lock->client->index, lock->resource);
 }
@@ -142,6 +142,21 @@ bool sim_reply_is_confirmed(const struct sim_conn *conn)
 
 	return voter == NULL ||
 	       sim_client_now(conn->client) < rlk_term_counts_until_us(&voter->term);
+}
+
+/* Law of loss: a server that is in its guard after a reconnect may never have had the key. */
+static bool may_be_replaced(const struct sim_lock *lock, const struct sim_conn *conn)
+{
+	const struct rlk_node *node = &conn->client->nodes[conn->node];
+
+	return rlk_node_guarded(node, sim_client_now(conn->client)) &&
+	       node->lost_us >= lock->core->asked_us;
+}
+
+static void note_key(struct sim_replies *replies, unsigned node)
+{
+	replies->shown |= UINT32_C(1) << node;
+	memset(replies->empty, 0, sizeof replies->empty);
 }
 
 static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
@@ -159,11 +174,21 @@ static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 	replies->refused_us = replies->blind_us = 0;
 	memset(replies->errors, 0, sizeof replies->errors);
 	if (message->answer.held) {
-		replies->shown |= UINT32_C(1) << conn->node;
-		memset(replies->empty, 0, sizeof replies->empty);
+		note_key(replies, conn->node);
+	} else if (may_be_replaced(lock, conn)) {
+		replies->empty[conn->node] = 0;
 	} else if (remembers(conn) && sim_reply_is_confirmed(conn)) {
 		replies->empty[conn->node]++;
 		check_rival_is_gone(lock);
+	}
+}
+
+static void note_refusal(const struct sim_conn *conn, const struct rlk_request *request)
+{
+	for (struct sim_lock *lock = conn->client->locks; lock != NULL; lock = lock->next_live) {
+		if (lock->core->name == ((const struct rlk_attempt *)request->asker)->name) {
+			note_key(&lock->replies, conn->node);
+		}
 	}
 }
 
@@ -192,6 +217,9 @@ void sim_replies_answered(const struct sim_conn *conn, const struct sim_message 
 	const struct rlk_name *name;
 	struct sim_lock *lock;
 
+	if (refuses || (op == RLK_OP_REMAINING && answer->remaining_ms > 0)) {
+		note_refusal(conn, message->request);
+	}
 	if (!refuses && op != RLK_OP_INSPECT) {
 		return;
 	}

@@ -120,16 +120,110 @@ TEST(a_possible_lease_is_not_hidden_by_a_series_of_attempts)
 	unsigned i;
 
 	scene(3);
-	scene_taken(1, 3, 700);
+	scene_taken(1, 3, 3500);
 	scene_stop(2, 3, SIM_KEEPS_ALL);
 	lock = unless_held(bob);
 	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
-	for (i = 0; i < COUNT(attempts); i++) {
-		sim_plant(0, JOB, attempts[i], 250);
+	for (i = 0; i < 15; i++) {
+		sim_plant(0, JOB, attempts[i % COUNT(attempts)], 250);
 		sim_run(240 * MS);
 	}
 	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
 	ck_assert_int_eq(lock->core->reason, REDLOCK_EHELD);
+}
+
+static struct sim_lock *bob_waits(void)
+{
+	struct sim_lock *lock = unless_held(bob);
+
+	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
+	sim_run(100 * MS);
+	return lock;
+}
+
+/* Node 2 is down. Bob finds a lease on one node, which then hangs, and an attempt on the other. */
+TEST(a_possible_lease_is_not_forgotten_when_an_attempt_is_released)
+{
+	for (unsigned node = 0; node < 2; node++) {
+		struct sim_lock *lock;
+
+		scene(3);
+		scene_taken(node, node + 1, 10000);
+		sim_plant(1 - node, JOB, "an attempt", 200);
+		scene_stop(2, 3, SIM_KEEPS_ALL);
+		lock = bob_waits();
+		sim_pause(node);
+		sim_run(11 * S);
+		sim_resume(node);
+		ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+	}
+}
+
+TEST(a_job_runs_after_a_series_of_attempts_that_each_had_a_quorum)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 400);
+	lock = bob_waits();
+	for (unsigned i = 0; i < 20; i++) {
+		for (unsigned node = 0; node < 3; node++) {
+			sim_plant(node, JOB, i % 2 == 0 ? "even" : "odd", 400);
+		}
+		sim_run(300 * MS);
+	}
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_OK);
+}
+
+/* Bob sees an attempt on a quorum, is cut off, and then sees only the last moment of a lease. */
+TEST(a_new_owner_does_not_shorten_a_doubt_that_may_have_been_about_its_lease)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 200);
+	lock = bob_waits();
+	for (unsigned node = 0; node < 3; node++) {
+		sim_plant(node, JOB, "the winner", 20000);
+		sim_pause(node);
+	}
+	sim_run(3 * S);
+	scene_resume();
+	scene_until(lock->taken->rival.key.owner_len == strlen("the winner"));
+	for (unsigned node = 0; node < 3; node++) {
+		sim_plant(node, JOB, "the winner", 1);
+	}
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_ENOQUORUM);
+}
+
+TEST(without_a_wait_a_job_is_skipped_only_for_a_confirmed_holder)
+{
+	static const struct {
+		const char *second_owner; /* NULL if that node is down. */
+		uint32_t lasts_ms;
+		int status;
+		uint64_t within_us;
+	} rows[] = {
+		{"first", 9000, REDLOCK_EHELD, TIMEOUT_US + 50 * MS},
+		{"first", 200, REDLOCK_ETIMEDOUT, TIMEOUT_US},
+		{"second", 9000, REDLOCK_ETIMEDOUT, 50 * MS},
+		{NULL, 9000, REDLOCK_ETIMEDOUT, 4 * TIMEOUT_US + 50 * MS},
+	};
+
+	for (unsigned i = 0; i < COUNT(rows); i++) {
+		struct sim_lock *lock;
+
+		scene(3);
+		sim_plant(0, JOB, "first", rows[i].lasts_ms);
+		if (rows[i].second_owner != NULL) {
+			sim_plant(1, JOB, rows[i].second_owner, rows[i].lasts_ms);
+		} else {
+			scene_stop(1, 2, SIM_KEEPS_ALL);
+		}
+		lock = unless_held(bob);
+		ck_assert_int_eq(sim_acquired(lock, 0), rows[i].status);
+		ck_assert_uint_lt(scene_took_us(lock, RLK_ACQUIRED), rows[i].within_us);
+	}
 }
 
 /* Node 2 is down. Bob finds an attempt's key on node 1, which then hangs. Meanwhile another owner

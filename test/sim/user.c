@@ -194,7 +194,7 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 		sim_rules_use_token(lock);
 	}
 	status = rlk_lock_acquire(lock->core, wait_ms);
-	if (status == 0 && wait_ms != 0 && lock->taken != NULL) {
+	if (status == 0 && lock->taken != NULL) {
 		rlk_taken_begin(lock->taken);
 	}
 	expect(lock, RLK_ACQUIRED, status);
