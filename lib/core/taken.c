@@ -200,8 +200,8 @@ static void update_doubt(struct rlk_taken *taken, const struct rlk_taken_look *l
 
 enum sighting {
 	SEES_NO_WINNER,
-	/* The last look found one owner on a quorum, and this one finds another. The new owner
-	 * cannot have had a lease before, so the doubt starts afresh. */
+	/* Two consecutive looks have each ruled out every lease but one, of different owners. No
+	 * earlier doubt was about the new owner, so its time starts afresh. */
 	SEES_HANDOVER,
 	SEES_WINNER
 };
@@ -228,17 +228,18 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_take
 	/* Only a winner's keys last longer than the longest TTL. */
 	bool has_won = age_us > rlk_key_life_us(config->max_ttl_ms, config->drift_ppm);
 	uint32_t before = rival->voters;
+	bool was_alone = rival->is_alone;
 	unsigned node = find_rival(look);
 
+	rival->voters = node != RLK_NODES_MAX ? find_voters(survey, node) : 0;
+	rival->is_alone = !rlk_holder_may_hold(survey, ~rival->voters);
 	if (node == RLK_NODES_MAX) {
-		rival->voters = 0;
 		return SEES_NO_WINNER;
 	}
-	rival->voters = find_voters(survey, node);
 	if (!rival->key.held || !rlk_is_same_owner(&survey->findings[node], &rival->key)) {
 		rival->key = survey->findings[node];
 		rival->seen_us = rlk_now(survey->cluster);
-		return before != 0 ? SEES_HANDOVER : SEES_NO_WINNER;
+		return was_alone && rival->is_alone ? SEES_HANDOVER : SEES_NO_WINNER;
 	}
 	if (age_us >= rlk_us(config->node_timeout_ms) && (look->has_withdrawn || has_won) &&
 	    is_quorum(look, &rival->key, before & rival->voters)) {

@@ -9,6 +9,7 @@
 struct rlk_rival {
 	struct rlk_finding key; /* From one node; key.held is false if there is no rival. */
 	uint32_t voters;	/* Its quorum in the last look, or 0. */
+	bool is_alone;		/* That quorum leaves no room for another lease. */
 	uint64_t seen_us;	/* The end of the look that first found it. */
 };
 
