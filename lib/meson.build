@@ -37,7 +37,7 @@ redlock_sources = redlock_text_sources + files(
   'core/local_queue.c', 'core/lock.c', 'core/loss.c', 'core/names.c', 'core/node.c',
   'core/node_queue.c', 'core/parts.c', 'core/pool.c', 'core/probe.c', 'core/retries.c',
   'core/reconnect.c', 'core/reuse.c', 'core/risk.c', 'core/slots.c', 'core/crowd.c',
-  'core/leave.c', 'core/steps.c', 'core/survey.c', 'core/switch.c',
+  'core/leave.c', 'core/record.c', 'core/steps.c', 'core/survey.c', 'core/switch.c',
   'core/taken.c', 'core/timers.c', 'core/told_ttl.c', 'core/trace.c', 'core/votes.c',
   'core/group/group.c', 'core/group/overlap.c', 'core/group/stand_in.c', 'core/group/term.c',
   'core/group/strangers.c', 'core/group/succession.c', 'core/group/witnesses.c',

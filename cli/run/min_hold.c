@@ -14,8 +14,11 @@ enum min_hold_next min_hold_next(const struct min_hold *hold, uint64_t now_ms, b
 		return MIN_HOLD_RELEASE;
 	}
 	/* With --once, the key is all that keeps a late machine from running the command again. */
+	if (hold->once && held && (hold->succeeded || interrupted)) {
+		return MIN_HOLD_REMEMBER;
+	}
 	if (interrupted) {
-		return hold->once && held ? MIN_HOLD_LEAVE : MIN_HOLD_RELEASE;
+		return MIN_HOLD_RELEASE;
 	}
 	if (held) {
 		return MIN_HOLD_KEEP;
@@ -23,8 +26,8 @@ enum min_hold_next min_hold_next(const struct min_hold *hold, uint64_t now_ms, b
 	return hold->once ? MIN_HOLD_ACQUIRE : MIN_HOLD_RELEASE;
 }
 
-uint32_t min_hold_leave_ttl_ms(const struct min_hold *hold, uint64_t now_ms, uint32_t max_ttl_ms)
+uint32_t min_hold_record_ms(const struct min_hold *hold, uint64_t now_ms, uint32_t max_ttl_ms)
 {
 	uint64_t rest_ms = hold->until_ms - now_ms;
-	return rest_ms < max_ttl_ms ? (uint32_t)rest_ms : max_ttl_ms;
+	return hold->succeeded || rest_ms < max_ttl_ms ? (uint32_t)rest_ms : max_ttl_ms;
 }

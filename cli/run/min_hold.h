@@ -11,15 +11,16 @@
 #include <stdint.h>
 
 enum min_hold_next {
-	MIN_HOLD_KEEP,	  /* Renew the lease until until_ms, a loss or a signal; then ask again. */
-	MIN_HOLD_ACQUIRE, /* Acquire the lock again, by until_ms; after a success, ask again. */
-	MIN_HOLD_RELEASE, /* Release the lock if it is held, and exit. */
-	MIN_HOLD_LEAVE	  /* Exit, and leave the lease on the servers to expire. */
+	MIN_HOLD_KEEP,	   /* Renew the lease until until_ms, a loss or a signal; then ask again. */
+	MIN_HOLD_ACQUIRE,  /* Acquire the lock again, by until_ms; after a success, ask again. */
+	MIN_HOLD_REMEMBER, /* Turn the lease into a record, and stay until its end or a signal. */
+	MIN_HOLD_RELEASE   /* Release the lock if it is held, and exit. */
 };
 
 struct min_hold {
 	uint64_t until_ms; /* The end of the period, on the clock of began_ms. */
 	bool once;
+	bool succeeded; /* The caller sets this if the command has exited with 0. */
 };
 
 /* For a command that was started at @began_ms. A duration is 0 if its option was not given. */
@@ -30,8 +31,8 @@ struct min_hold min_hold_begin(uint64_t began_ms, uint64_t min_hold_ms, uint64_t
 enum min_hold_next min_hold_next(const struct min_hold *hold, uint64_t now_ms, bool held,
 				 bool interrupted);
 
-/* The TTL to give a lease before it is left: the rest of the period, as far as @max_ttl_ms allows.
- * For the @now_ms at which min_hold_next() returned MIN_HOLD_LEAVE. */
-uint32_t min_hold_leave_ttl_ms(const struct min_hold *hold, uint64_t now_ms, uint32_t max_ttl_ms);
+/* How long the record lasts, for the @now_ms at which min_hold_next() returned MIN_HOLD_REMEMBER.
+ * That is the rest of the period, but at most @max_ttl_ms after a command that has failed. */
+uint32_t min_hold_record_ms(const struct min_hold *hold, uint64_t now_ms, uint32_t max_ttl_ms);
 
 #endif

@@ -164,37 +164,35 @@ bool once_acquire_again(struct run *run, uint64_t wait_ms)
 	return outcome.status == 0 || outcome.reason == REDLOCK_EHELD;
 }
 
-/* A lock object has one TTL for life, so a second one takes over the lease to make it longer.
- * Returns the new validity, or 0. */
-static uint64_t prolong(struct run *run, const char *token, uint32_t ttl_ms)
+bool once_remember(struct run *run, uint32_t duration_ms)
 {
-	struct redlock_lock_options options;
-	struct outcome outcome = {0};
-	redlock_lock_options_init(&options);
-	options.ttl_ms = ttl_ms;
-	options.token = token;
-	options.token_len = strlen(token);
-	redlock_lock_free(run->lock);
-	run->lock = NULL;
-	if (session_lock(&run->session, run->args, &options, &run->lock) != 0 ||
-	    redlock_extend(run->lock, outcome_on_done, &outcome) != 0) {
-		return 0;
+	struct outcome stored = {0};
+	run->remembers = redlock_remember(run->lock, duration_ms, outcome_on_done, &stored) == 0;
+	if (!run->remembers) {
+		return false;
 	}
-	session_run(&run->session, &outcome.done);
-	return outcome.status == 0 ? outcome.validity_ms : 0;
+	session_run(&run->session, &stored.done);
+	if (stored.status == 0) {
+		out_detail(run->name, "held for another %" PRIu32 " ms (--once)", duration_ms);
+	} else if (stored.status == REDLOCK_ENOQUORUM) {
+		out_note(run->name,
+			 "too few nodes have recorded this run so far, so a late machine may "
+			 "repeat it: %s",
+			 stored.words.text);
+	}
+	while (run->remembers && !run->interrupted) {
+		run->woken = false;
+		session_run(&run->session, &run->woken);
+	}
+	return true;
 }
 
-void once_leave(struct run *run, uint32_t ttl_ms)
+void once_on_record_over(struct run *run, int status)
 {
-	char token[REDLOCK_TOKEN_MAX + 1];
-	const char *own = redlock_lock_token(run->lock, NULL);
-	uint64_t left_ms = redlock_lock_validity_ms(run->lock);
-	snprintf(token, sizeof token, "%s", own != NULL ? own : "");
-	if (redlock_leave(run->lock) != 0) {
-		return;
+	run->remembers = false;
+	run->woken = true;
+	if (status == REDLOCK_ELOST) {
+		out_note(run->name, "the servers lost the record of this run, and another machine "
+				    "has the lock now: it may run the command again");
 	}
-	run->left = true;
-	uint64_t longer_ms = ttl_ms > left_ms ? prolong(run, token, ttl_ms) : 0;
-	out_detail(run->name, "not released: the lease expires in %" PRIu64 " ms (--once)",
-		   longer_ms > left_ms ? longer_ms : left_ms);
 }

@@ -301,6 +301,10 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 {
 	struct run *run = data;
 	(void)lock;
+	if (run->remembers) {
+		once_on_record_over(run, status);
+		return;
+	}
 	run->outcome.status = status;
 	outcome_keep_nodes(&run->outcome, status, report);
 	run->has_reason = true;
@@ -468,6 +472,7 @@ static void obey_min_hold(struct run *run)
 	const struct args *args = run->args;
 	struct min_hold hold =
 		min_hold_begin(run->began_at_ms, args->run.min_hold_ms, args->run.once_ms);
+	hold.succeeded = run->status == 0 && !run->control.goes_on;
 	for (;;) {
 		uint64_t now_ms = clock_ms();
 		switch (min_hold_next(&hold, now_ms, !run->lost, run->interrupted)) {
@@ -482,10 +487,13 @@ static void obey_min_hold(struct run *run)
 				wait_ms(run, RETRY_MS);
 			}
 			break;
-		case MIN_HOLD_LEAVE:
-			once_leave(run,
-				   min_hold_leave_ttl_ms(&hold, now_ms, args->client.max_ttl_ms));
-			return;
+		case MIN_HOLD_REMEMBER:
+			if (once_remember(run, min_hold_record_ms(&hold, now_ms,
+								  args->client.max_ttl_ms))) {
+				return;
+			}
+			session_run(&run->session, &run->lost);
+			break;
 		case MIN_HOLD_RELEASE:
 			return;
 		}
@@ -493,7 +501,7 @@ static void obey_min_hold(struct run *run)
 }
 
 /* Hold the lock while the command runs: from the win to its end, and to the end of --min-hold. The
- * lease is still held, over or left when this returns. */
+ * lease is still held, over or a record when this returns. */
 static void hold_lock(struct run *run)
 {
 	run->acquired_at_ms = clock_ms();
@@ -790,7 +798,7 @@ static int report(struct run *run)
 /* ---- The verb -------------------------------------------------------------------------------- */
 
 /* Exit at once, and release nothing: the work that relies on the lock has to stop first, or the
- * lease has to keep late machines out. */
+ * record has to keep late machines out. */
 static _Noreturn void leave(struct run *run)
 {
 	int code = report(run);
@@ -815,7 +823,7 @@ static int under_lock(struct run *run)
 				 "the lock is left to expire instead of being released, because "
 				 "one of the command's processes is still running");
 		}
-		if (run->left || run->control.goes_on || is_broken_off(run)) {
+		if (run->remembers || run->control.goes_on || is_broken_off(run)) {
 			leave(run);
 		}
 		release(run);

@@ -87,8 +87,10 @@ void once_judge(struct run *run);
 /* The lease ran out after the command had ended: acquire it for the rest of the time, so that no
  * machine that is late runs the command again. Returns false if there is no use in trying again. */
 bool once_acquire_again(struct run *run, uint64_t wait_ms);
-/* Stop renewing the lease, and have it last for @ttl_ms if the servers agree. */
-void once_leave(struct run *run, uint32_t ttl_ms);
+/* Turn the lease into a record, and wait for its end or a signal. Returns false if the lease has
+ * just expired. */
+bool once_remember(struct run *run, uint32_t duration_ms);
+void once_on_record_over(struct run *run, int status);
 
 /* ---- Reloading the list of nodes ------------------------------------------------------------- */
 
@@ -169,7 +171,7 @@ struct run {
 	bool interrupted;	/* One of those signals came, at any time. */
 	bool guardian_died;
 	bool lost;	  /* The lease ended without a release. */
-	bool left;	  /* The lease stays on the servers after the exit. */
+	bool remembers;	  /* The lease has become a record, which stays after the exit. */
 	bool woken;	  /* Time to ask min_hold_next() again. */
 	uint64_t told_ms; /* Kill time that the guardian knows. */
 	uint64_t acquired_at_ms;

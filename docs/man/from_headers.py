@@ -41,6 +41,7 @@ TASKS = {
     "Set options": ["redlock_lock_options", "redlock_options"],
     "Read nodes and settings": ["redlock_settings"],
     "Lock several resources, or pass a lease on": ["redlock_lock_new_all", "redlock_leave"],
+    "Keep others from repeating finished work": ["redlock_remember"],
     "Manage a running client": ["redlock_client_drain"],
     "Inspect nodes and holders": ["redlock_inspect", "redlock_find_clients"],
     "Collect statistics": ["redlock_client_stats"],

@@ -45,7 +45,8 @@ extern "C" {
  *   REDLOCK_EUNSUPPORTED  A URL begins with rediss:// but OpenSSL is not available, or
  *                         node_may_change is combined with a caller-supplied token, a reader or
  *                         several resources. The error text explains what to install or change.
- *                         redlock_leave() returns this code for a reader or a permit.
+ *                         redlock_leave() returns this code for a reader or a permit, as does
+ *                         redlock_remember().
  *   REDLOCK_ENOMEM        Memory could not be allocated. Handle this like any other allocation
  *                         failure.
  *   REDLOCK_EENTROPY      The system could not supply random bytes for an owner token. Fix the

@@ -501,6 +501,43 @@ REDLOCK_API int redlock_lock_new_all(struct redlock_lock **lock, struct redlock_
  */
 REDLOCK_API int redlock_leave(struct redlock_lock *lock);
 
+/* ---- redlock_remember(3): keep other clients from repeating finished work -------------------- */
+
+/**
+ * Ends the lease, and leaves its key on the nodes for @duration_ms as a record of finished work.
+ *
+ * Other clients find the lock held for that long, so those with the option unless_held skip the
+ * work. A record is not a lease: redlock_lock_held() returns false at once, and no work may rely on
+ * it. For that reason @duration_ms may exceed max_ttl_ms. The key's TTL is never shortened.
+ *
+ * The record outlasts redlock_lock_free(), redlock_client_close() and the process. Until then,
+ * the client restores the key on nodes that lack it, with the time that is left, and
+ * never replaces another owner's key. Meanwhile other operations on @lock fail with REDLOCK_EBUSY,
+ * and redlock_client_drain() waits for it. When the time is over, the keys are deleted and on_lost
+ * is called with REDLOCK_EEXPIRED. That happens earlier, with REDLOCK_ELOST, if other owners have
+ * the key on a quorum of the nodes.
+ *
+ * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
+ * one of the following errors:
+ *
+ *   REDLOCK_EINVAL        @lock is NULL, or @duration_ms is 0.
+ *   REDLOCK_EEXPIRED      No lease is held; see redlock_release().
+ *   REDLOCK_EBUSY         The lock is being acquired or released, or already has a record.
+ *   REDLOCK_EUNSUPPORTED  The lock is a reader or a permit, or has a caller-supplied token.
+ *   REDLOCK_ECLOSED       The client is closing, and will release the lock.
+ *
+ * @cb may be NULL. It receives the status 0 once a quorum has stored the record, or one of the
+ * following errors:
+ *
+ *   REDLOCK_ENOQUORUM  Too few nodes have stored the record so far. The lock keeps trying.
+ *   REDLOCK_EEXPIRED   The time was over first.
+ *   REDLOCK_ELOST      Other owners have the key.
+ *   REDLOCK_ECANCELED  redlock_lock_free() was called.
+ *   REDLOCK_ECLOSED    redlock_client_close() was called.
+ */
+REDLOCK_API int redlock_remember(struct redlock_lock *lock, uint32_t duration_ms,
+				 redlock_lock_cb cb, void *data);
+
 /* ---- redlock_client_drain(3): drain or unreference a client, or change its nodes ------------- */
 
 /**

@@ -149,7 +149,8 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell)
 	return 0;
 }
 
-int rlk_lock_leave(struct rlk_lock *lock)
+/* The user gives up the lease, but not its keys. Returns 0 if there is one to give up. */
+static int prepare_to_leave(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 
@@ -164,8 +165,33 @@ int rlk_lock_leave(struct rlk_lock *lock)
 		return REDLOCK_EEXPIRED;
 	}
 	rlk_event_withdraw_lease(lock);
-	rlk_lock_run(lock, rlk_step(RLK_LEAVE, 0));
 	return 0;
+}
+
+int rlk_lock_leave(struct rlk_lock *lock)
+{
+	int status = prepare_to_leave(lock);
+
+	if (status == 0) {
+		rlk_lock_run(lock, rlk_step(RLK_LEAVE, 0));
+	}
+	return status;
+}
+
+int rlk_lock_remember(struct rlk_lock *lock, uint32_t duration_ms)
+{
+	/* A supplied token may be used again, by a lease whose keys the record would then delete.
+	 */
+	int status = lock->config.token_len > 0 || lock->config.shared ? REDLOCK_EUNSUPPORTED
+								       : prepare_to_leave(lock);
+
+	if (status == 0) {
+		lock->asked_us = rlk_now(lock->cluster);
+		lock->record_until_us = rlk_later(lock->asked_us, rlk_us(duration_ms));
+		lock->user_releases = true;
+		rlk_lock_run(lock, rlk_step(RLK_REMEMBER, 0));
+	}
+	return status;
 }
 
 void rlk_lock_check_expiry(struct rlk_lock *lock)

@@ -17,7 +17,8 @@ enum rlk_lock_state {
 	RLK_WAITING,   /* In the queues of the nodes, behind other clients. */
 	RLK_HELD,
 	RLK_EXTENDING, /* Held (or being adopted), and a round is renewing it. */
-	RLK_RELEASING
+	RLK_RELEASING,
+	RLK_REMEMBERING /* The lease has ended, and its key stays as a record. */
 };
 
 /* What the lock has to tell its user; told from the lowest to the highest. */
@@ -124,6 +125,7 @@ struct rlk_lock {
 	union {
 		struct rlk_acquiring acquiring;
 		struct rlk_holding holding;
+		uint64_t record_until_us;
 	};
 	uint8_t live; /* enum rlk_live_member. Set only in builds that check invariants. */
 
@@ -208,6 +210,9 @@ int rlk_lock_release(struct rlk_lock *lock, bool tell);
 int rlk_lock_park(struct rlk_lock *lock, uint64_t deadline_us);
 /* End the hold at once, and leave the lease on the nodes. Nothing is told. */
 int rlk_lock_leave(struct rlk_lock *lock);
+/* End the hold at once, and keep its key as a record. RLK_RELEASED reports whether a quorum has
+ * stored that, and RLK_LOST reports its end. */
+int rlk_lock_remember(struct rlk_lock *lock, uint32_t duration_ms);
 int rlk_lock_cancel(struct rlk_lock *lock);
 /* If the lease has expired, record its loss now instead of waiting for its alarm. */
 void rlk_lock_check_expiry(struct rlk_lock *lock);

@@ -131,6 +131,16 @@ int redlock_leave(struct redlock_lock *lock)
 							   : rlk_plain_leave(lock);
 }
 
+int redlock_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_lock_cb cb,
+		     void *data)
+{
+	if (lock == NULL || duration_ms == 0) {
+		return REDLOCK_EINVAL;
+	}
+	return lock->is_permit ? REDLOCK_EUNSUPPORTED
+			       : rlk_plain_remember(lock, duration_ms, cb, data);
+}
+
 int redlock_cancel(struct redlock_lock *lock)
 {
 	if (lock == NULL) {

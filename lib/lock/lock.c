@@ -224,13 +224,9 @@ int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 	return status;
 }
 
-int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+/* @status is what the core has returned for an operation that ends the lease. */
+static int begin_release(struct redlock_lock *lock, int status, redlock_lock_cb cb, void *data)
 {
-	int status = refusal(lock);
-
-	if (status == 0) {
-		status = rlk_lock_release(&lock->core, cb != NULL);
-	}
 	if (status == 0) {
 		cancel_pending(lock, RLK_EXTENDED);
 		begin(lock, RLK_RELEASED, cb, data);
@@ -238,6 +234,27 @@ int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
 		rlk_client_wake(lock->client); /* For the keys that a lost lease had left. */
 	}
 	return status;
+}
+
+int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data)
+{
+	int status = refusal(lock);
+
+	if (status == 0) {
+		status = rlk_lock_release(&lock->core, cb != NULL);
+	}
+	return begin_release(lock, status, cb, data);
+}
+
+int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_lock_cb cb,
+		       void *data)
+{
+	int status = refusal(lock);
+
+	if (status == 0) {
+		status = rlk_lock_remember(&lock->core, duration_ms);
+	}
+	return begin_release(lock, status, cb, data);
 }
 
 int rlk_plain_leave(struct redlock_lock *lock)

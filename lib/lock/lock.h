@@ -16,6 +16,8 @@ int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_
 int rlk_plain_park(struct redlock_lock *lock, uint64_t deadline_us, redlock_lock_cb cb, void *data);
 int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
+int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_lock_cb cb,
+		       void *data);
 int rlk_plain_cancel(struct redlock_lock *lock);
 int rlk_plain_leave(struct redlock_lock *lock);
 /* The error with which rlk_lock_time_out() ends the acquire, or 0 if it cancels it. */

@@ -76,7 +76,7 @@ def left_ms(nodes, key):
 
 
 @pytest.mark.parametrize("duration, lasts_ms", [("1h", 60_000), ("45s", 45_000)])
-def test_a_signal_after_the_job_leaves_the_lease_for_as_long_as_possible(nodes, duration, lasts_ms):
+def test_a_signal_after_a_failed_job_leaves_its_key_for_up_to_max_ttl(nodes, duration, lasts_ms):
     first = start(f"run -v --once {duration} --also other done sh -c 'exit 7'")
     until(lambda: "(--once)" in first.err)
     assert first.end().code == 7
@@ -86,13 +86,42 @@ def test_a_signal_after_the_job_leaves_the_lease_for_as_long_as_possible(nodes, 
     assert (late.code, late.out) == (0, "")
 
 
-def test_a_second_signal_while_the_lease_is_extended_deletes_no_key(nodes):
-    first = start("run -v --once 1h twice true")
+@pytest.mark.parametrize(
+    "number, code, options",
+    [(signal.SIGTERM, 0, "--also other"), (signal.SIGKILL, -signal.SIGKILL, "--fence")],
+)
+def test_a_successful_job_is_remembered_until_it_is_unlocked(nodes, number, code, options):
+    first = start(f"run -v --once 1h {options} done true")
+    until(lambda: "(--once)" in first.err and count(nodes, "done") == len(nodes))
+    assert first.end(number).code == code
+    for key in ["done"] + ["other"] * ("other" in options):
+        assert 3_500_000 < left_ms(nodes, key) <= 3_600_000
+    late = redlock(f"{ONCE} done echo again")
+    assert (late.code, late.out, late.err) == (0, "", "")
+    assert redlock("unlock done", nodes[0].ask("GET", "done")).code == 0
+    end(start(f"{ONCE} done {JOB}"))
+
+
+def test_a_failed_job_is_not_remembered_beyond_its_lease(nodes):
+    first = start("run -v --once 1h --ttl 10s failed false")
+    until(lambda: "(--once)" in first.err)
+    assert 0 < left_ms(nodes, "failed") <= 10_000
+
+
+def test_the_record_is_gone_when_redlock_exits_by_itself(nodes):
+    result = redlock("run --once 2s --ttl 2s --json over true")
+    said = json.loads(result.err)
+    assert (result.code, said["status"], said["command_exit"]) == (0, "REDLOCK_OK", 0)
+    assert said["held_ms"] >= 2000 and count(nodes, "over") == 0
+
+
+def test_a_second_signal_while_the_key_is_extended_deletes_no_key(nodes):
+    first = start("run -v --once 1h twice false")
     until(lambda: "(--once)" in first.err)
     freeze(nodes[:3])
     os.kill(first.pid, signal.SIGTERM)
     assert first.runs_on()
-    assert first.end().code == 0
+    assert first.end().code == 1
     for server in nodes:
         server.thaw()
     assert count(nodes, "twice") >= 3

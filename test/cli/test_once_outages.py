@@ -53,15 +53,15 @@ def test_a_machine_that_waited_behind_what_may_have_been_a_lease_does_not_run_th
     servers = new_nodes(3, old=True)
     servers[1].restart()
     servers[2].end()
-    servers[0].ask("SET", "unsure", "another-machine", "PX", 2000)
+    servers[0].ask("SET", "unsure", "another-machine", "PX", 3000)
     result = redlock(f"{ONCE} --ttl 3s --max-ttl 3s unsure echo again")
     assert (result.code, result.out) == (69, "")
     assert "check whether it ran: another owner may have held the lock" in result.err
 
 
-def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
+def test_a_lock_that_is_lost_after_a_failed_command_is_acquired_again(new_nodes):
     servers = new_nodes(3, old=True)
-    first = start("run -v --once 1h --ttl 2s --max-ttl 2s kept echo ran")
+    first = start("run -v --once 1h --ttl 2s --max-ttl 2s kept sh -c 'echo ran; exit 7'")
     until(lambda: "(--once)" in first.err)
     for server in servers:
         server.end()
@@ -71,8 +71,36 @@ def test_a_lock_that_is_lost_after_the_command_is_acquired_again(new_nodes):
     until(lambda: count(servers, "kept") >= 2)
     late = redlock(f"{ONCE} --ttl 2s --max-ttl 2s kept echo again")
     assert (late.code, late.out, late.err) == (0, "", "")
-    assert (first.end().code, first.out) == (0, "ran\n")
+    assert (first.end().code, first.out) == (7, "ran\n")
     assert count(servers, "kept") >= 2
+
+
+def test_a_record_is_restored_but_never_over_another_owner(new_nodes):
+    servers = new_nodes(3, old=True)
+    first = start("run -v --once 1h --ttl 2s --max-ttl 2s kept true")
+    until(lambda: "(--once)" in first.err)
+    servers[0].ask("SET", "kept", "another-machine", "PX", 600_000)
+    for server in servers[1:]:
+        server.restart()
+    until(lambda: count(servers, "kept") == 3)
+    assert 3_500_000 < servers[1].ask("PTTL", "kept") < 3_600_000
+    servers[1].ask("SET", "kept", "another-machine", "PX", 600_000)
+    assert first.wait().code == 0 and "it may run the command again" in first.err
+    assert [server.ask("GET", "kept") for server in servers] == 2 * ["another-machine"] + [None]
+    assert servers[0].ask("PTTL", "kept") <= 600_000
+
+
+def test_a_run_that_cannot_be_recorded_yet_is_reported(new_nodes, place):
+    servers = new_nodes(3, old=True)
+    first = start(f"{ONCE} --ttl 1m later sh -c", "echo; until [ -e go ]; do sleep 0.02; done")
+    until(lambda: first.out)
+    for server in servers[:2]:
+        server.end()
+    (place / "go").touch()
+    until(lambda: "too few nodes have recorded this run" in first.err)
+    servers[0].start()
+    until(lambda: servers[0].ask("PTTL", "later") > 3_500_000)
+    assert first.end().code == 0
 
 
 def test_a_machine_that_cannot_read_the_holder_reports_why_and_does_not_run_the_job(

@@ -20,7 +20,8 @@ SHELL = re.compile(r"^```sh\n(.*?)^```", re.MULTILINE | re.DOTALL)
 # A document, what its example contains, and what that prints. Without a
 # text that an example contains, all examples of the document are one script.
 EXAMPLES = [
-    ("recipes.md", "--once", [" runs the job"]),
+    ("recipes.md", "--once 10s", [" runs the job"]),
+    ("recipes.md", "unlock invoices", ["first run", "second run"]),
     ("recipes.md", "--quorum-wait", ["exported"]),
     ("recipes.md", "redlock extend", ["released"]),
     ("recipes.md", "--permits", [f"film {film} in slot " for film in range(1, 7)]),

@@ -2,10 +2,12 @@
 it, and starts these tests."""
 
 import os
+import signal
 
 import pytest
 
-from groups import TAGS, lag
+from groups import TAGS, is_master, lag
+from processes import read, until
 from servers import INCARNATION
 from workers import Commands, assert_kept
 
@@ -17,12 +19,16 @@ def group(request, new_sentinels, new_cluster):
     return new_sentinels() if request.param == "sentinel" else new_cluster(3, 1)
 
 
-@pytest.fixture
-def versions(group):
+def both_versions(group, ttl_s):
     build = f"{os.environ['REDLOCK_RELEASES']}/0.3.0/build"
     library = ["env", f"LD_LIBRARY_PATH={build}/lib"]  # Meson has put the current one there.
-    released = Commands(group.url(), TTL_S, wrapper=library, tool=f"{build}/cli/redlock")
-    return released, Commands(group.url(), TTL_S)
+    released = Commands(group.url(), ttl_s, wrapper=library, tool=f"{build}/cli/redlock")
+    return released, Commands(group.url(), ttl_s)
+
+
+@pytest.fixture
+def versions(group):
+    return both_versions(group, TTL_S)
 
 
 def term(group):
@@ -54,3 +60,31 @@ def test_both_versions_share_locks_through_a_failover_that_loses_their_keys(grou
     assert fence < current.fence() < released.fence()
     for pair in pairs:
         assert_kept(*pair)
+
+
+# The failover takes longer than the TTL, and half of the winners are no longer there to help.
+def test_200_finished_jobs_are_not_repeated_after_a_crash_of_the_master(new_sentinels):
+    group = new_sentinels(timeout_ms=10_000)
+    group.vote_at_once()
+    master, (released, current) = group.master(), both_versions(group, 8)
+    replica = group.replica_of(master)
+    jobs = [f"job-{number:03}" for number in range(200)]
+    batches = [jobs[first:first + 20] for first in range(0, len(jobs), 20)]
+
+    def start(version, batch):
+        return [version.start(f"run --once 10m {job} -c", f"echo {job} >>log") for job in batch]
+
+    def assert_skipped(machines):
+        assert [(each.wait().code, each.err) for each in machines] == len(machines) * [(0, "")]
+
+    for batch in batches:
+        winners = start(current, batch)
+        until(lambda: all(replica.ask("PTTL", job) > 500_000 for job in batch))
+        assert_skipped(start(released, batch))
+        for winner in winners[::2]:
+            winner.end(signal.SIGKILL)
+    master.end()
+    until(lambda: is_master(replica) and group.master() is replica)
+    for batch in batches:
+        assert_skipped(start(released, batch) + start(current, batch))
+    assert sorted(read("log").split()) == jobs

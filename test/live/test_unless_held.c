@@ -125,6 +125,51 @@ RIG_TEST(a_lease_that_this_client_has_left_is_held, rig_5_impatient)
 	rig_do("DEL " NAME);
 }
 
+RIG_TESTS(a_record_is_held_after_its_client_has_closed, rig_5_impatient, 0, 2)
+{
+	struct redlock_client *client;
+	struct redlock_lock *done;
+	struct outcome stored = {0};
+	struct waiter waiter;
+
+	client = rig_connected_client();
+	done = rig_lock_of(client, NAME);
+	ck_assert_int_eq(redlock_remember(done, 600000, NULL, NULL), REDLOCK_EEXPIRED);
+	rig_acquire(done);
+	ck_assert_int_eq(redlock_remember(done, 0, NULL, NULL), REDLOCK_EINVAL);
+	ck_assert_int_eq(redlock_remember(done, UINT32_MAX, outcome_take, &stored), REDLOCK_OK);
+	ck_assert(!redlock_lock_held(done));
+	ck_assert_int_eq(redlock_remember(done, 600000, NULL, NULL), REDLOCK_EBUSY);
+	ck_assert_int_eq(redlock_release(done, NULL, NULL), REDLOCK_EBUSY);
+	if (_i == 0) {
+		loop_wait_for(&rig.loop, &stored);
+	}
+	close_sync(&rig.loop, client);
+	redlock_lock_free(done);
+	ck_assert_int_eq(stored.status, _i == 0 ? REDLOCK_OK : REDLOCK_ECLOSED);
+	start(&waiter, rig.client);
+	expect_held(&waiter);
+	rig_do("DEL " NAME);
+}
+
+RIG_TEST(readers_permits_and_supplied_tokens_leave_no_record, rig_5)
+{
+	for (unsigned kind = 0; kind < 3; kind++) {
+		struct redlock_lock_options options;
+		struct redlock_lock *lock;
+
+		redlock_lock_options_init(&options);
+		options.shared = kind == 0;
+		options.permits = kind == 1;
+		options.token = kind == 2 ? "mine" : NULL;
+		options.token_len = kind == 2 ? 4 : 0;
+		lock = rig_lock_with(rig.client, NAME, &options);
+		rig_acquire(lock);
+		ck_assert_int_eq(redlock_remember(lock, 600000, NULL, NULL), REDLOCK_EUNSUPPORTED);
+		rig_give_back(lock);
+	}
+}
+
 /* The first resource names the work. Another client may have the other one for work of its own. */
 RIG_TESTS(of_several_resources_the_first_one_decides, rig_5_impatient, 0, 2)
 {
