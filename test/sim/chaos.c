@@ -2,6 +2,7 @@
  *
  *   --calm        calm schedules, in which a majority is always healthy: see calm.h
  *   --groups      schedules with Sentinel and Cluster: see chaos_groups.c
+ *   --storms      schedules of one job, with many failures as it starts: see storm.c
  *   --seeds N     how many (SIM_SCHEDULES)
  *   --seed FIRST  the first one's seed (SIM_SEED); without --seeds, it is the only one
  *   --jobs J      in so many processes; as a rule, one for each processor
@@ -20,9 +21,16 @@
 
 #include "chaos_workers.h"
 
-#define SEEDS 20000
-#define CALM_SEEDS 4000
-#define GROUP_SEEDS 2000
+static const struct {
+	const char *option;
+	uint64_t default_seeds;
+	uint64_t grants_percent; /* Schedules with fewer grants than this show too little. */
+} modes[] = {
+	[CHAOS_ORDINARY] = {"", 20000, 200},
+	[CHAOS_CALM] = {" --calm", 4000, 200},
+	[CHAOS_WITH_GROUPS] = {" --groups", 2000, 200},
+	[CHAOS_STORMY] = {" --storms", 5000, 85},
+};
 
 const char *const chaos_troubles[] = {
 #define CHAOS_TEXT(name, text) text,
@@ -54,16 +62,12 @@ static uint64_t number_of(const char *name, uint64_t fallback)
 	return text == NULL ? fallback : strtoull(text, NULL, 10);
 }
 
-static uint64_t default_seeds(void)
-{
-	return chaos_plays_calm ? CALM_SEEDS : chaos_plays_groups ? GROUP_SEEDS : SEEDS;
-}
-
 static _Noreturn void usage(const char *program)
 {
 	fprintf(stderr,
 		"usage: %s [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--as-it-is] [--stop]\n"
-		"  [--calm | --groups] [--lift clocks|data|addresses|agreement|witnesses]\n",
+		"  [--calm | --groups | --storms]\n"
+		"  [--lift clocks|data|addresses|agreement|witnesses]\n",
 		program);
 	exit(2);
 }
@@ -80,11 +84,17 @@ static void lift(const char *name, const char *program)
 }
 
 static const struct option known[] = {
-	{"seeds", required_argument, NULL, 'n'}, {"seed", required_argument, NULL, 's'},
-	{"jobs", required_argument, NULL, 'j'},	 {"trace", no_argument, NULL, 't'},
-	{"as-it-is", no_argument, NULL, 'a'},	 {"calm", no_argument, NULL, 'c'},
-	{"groups", no_argument, NULL, 'g'},	 {"stop", no_argument, NULL, 'x'},
-	{"lift", required_argument, NULL, 'l'},	 {0},
+	{"seeds", required_argument, NULL, 'n'},
+	{"seed", required_argument, NULL, 's'},
+	{"jobs", required_argument, NULL, 'j'},
+	{"trace", no_argument, NULL, 't'},
+	{"as-it-is", no_argument, NULL, 'a'},
+	{"calm", no_argument, NULL, 'c'},
+	{"groups", no_argument, NULL, 'g'},
+	{"stop", no_argument, NULL, 'x'},
+	{"lift", required_argument, NULL, 'l'},
+	{"storms", no_argument, NULL, 'o'},
+	{0},
 };
 
 static struct options read_options(int argc, char **argv)
@@ -115,10 +125,13 @@ static struct options read_options(int argc, char **argv)
 			options.as_it_is = true;
 			break;
 		case 'c':
-			chaos_plays_calm = true;
+			chaos_mode = CHAOS_CALM;
+			break;
+		case 'o':
+			chaos_mode = CHAOS_STORMY;
 			break;
 		case 'g':
-			chaos_plays_groups = true;
+			chaos_mode = CHAOS_WITH_GROUPS;
 			break;
 		case 'x':
 			options.stops = true;
@@ -131,7 +144,7 @@ static struct options read_options(int argc, char **argv)
 		}
 	}
 	if (options.seeds == 0) {
-		options.seeds = options.first == 0 ? default_seeds() : 1;
+		options.seeds = options.first == 0 ? modes[chaos_mode].default_seeds : 1;
 	}
 	options.jobs = options.jobs < 1 ? 1 : options.jobs;
 	options.jobs = options.jobs > CHAOS_JOBS_MAX ? CHAOS_JOBS_MAX : options.jobs;
@@ -197,11 +210,12 @@ static void report(const struct chaos_sum *sum, const struct chaos_work *work)
 	       " grants of another library; %" PRIu64 " changes of lists\n",
 	       tally->grants, tally->sets, tally->handovers, tally->extends, tally->repairs,
 	       tally->fences, tally->reads, tally->together, tally->foreign, tally->changes);
-	printf("%" PRIu64 " jobs run, %" PRIu64 " skipped; %" PRIu64 " failed adoptions; %" PRIu64
-	       " locks reported free; %" PRIu64 " drains; %" PRIu64 " early grants and extends\n",
-	       tally->jobs, tally->skips, tally->adoptions, tally->frees, tally->drains,
-	       tally->early);
-	if (chaos_plays_groups) {
+	printf("%" PRIu64 " jobs run, %" PRIu64 " recorded, %" PRIu64 " skipped; %" PRIu64
+	       " failed adoptions; %" PRIu64 " locks reported free; %" PRIu64 " drains; %" PRIu64
+	       " early grants and extends\n",
+	       tally->jobs, tally->records, tally->skips, tally->adoptions, tally->frees,
+	       tally->drains, tally->early);
+	if (chaos_mode == CHAOS_WITH_GROUPS) {
 		report_groups(tally);
 	}
 	printf("faults:");
@@ -228,10 +242,7 @@ static void name_failure(FILE *to, const struct chaos_failure *failure)
 {
 	fprintf(to, "VIOLATION in seed %" PRIu64 " at %.3f ms: %s\n", failure->seed,
 		(double)failure->at_us / 1000, failure->text);
-	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace",
-		chaos_plays_calm     ? " --calm"
-		: chaos_plays_groups ? " --groups"
-				     : "",
+	fprintf(to, "to see it: ./dev sim%s --seed %" PRIu64 " --trace", modes[chaos_mode].option,
 		failure->seed);
 	for (unsigned i = 0; i < SIM_ASSUMPTIONS; i++) {
 		if (!sim_assumes((enum sim_assumption)i)) {
@@ -271,12 +282,13 @@ int main(int argc, char **argv)
 		}
 		return EXIT_FAILURE;
 	}
-	/* Schedules in which no client gets a lock show nothing. */
-	if (sum.schedules >= 100 && sum.tally.grants < 2 * sum.schedules) {
+	if (sum.schedules >= 100 &&
+	    100 * sum.tally.grants < modes[chaos_mode].grants_percent * sum.schedules) {
 		printf("too few grants\n");
 		return EXIT_FAILURE;
 	}
-	if (chaos_plays_groups && sum.schedules >= 1000 && !reaches_groups(&sum.tally)) {
+	if (chaos_mode == CHAOS_WITH_GROUPS && sum.schedules >= 1000 &&
+	    !reaches_groups(&sum.tally)) {
 		printf("some events of groups have never happened\n");
 		return EXIT_FAILURE;
 	}

@@ -54,7 +54,7 @@ static bool start_after_a_pause(struct start *start, struct sim_dice *dice)
 	for (i = 0; i < SIM_CONTENDERS_MAX && at_us < chaos->end_us; i++) {
 		const struct sim_contender *runner = &start->job->contenders[i];
 
-		if (runner->fate == SIM_RUNS && sim_held(runner->lock) &&
+		if (runner->fate == SIM_RUNS && !runner->lock->freed &&
 		    runner->lock->client == chaos->clients[i]) {
 			sim_client_pause(chaos->clients[i]);
 			sim_at(at_us, on_latecomer, start);
@@ -83,8 +83,11 @@ static void on_start(void *data)
 	if (dice_chance(&dice, 30)) {
 		chaos_trouble_soon(client, &dice);
 	}
-	contender = sim_job_start(start->job, start->client, client,
-				  dice_between(&dice, chaos->ttl_ms, UINT64_C(6) * chaos->ttl_ms));
+	contender =
+		sim_job_start(start->job, start->client, client,
+			      dice_chance(&dice, 10) ? 0
+						     : dice_between(&dice, chaos->ttl_ms,
+								    UINT64_C(6) * chaos->ttl_ms));
 	if (dice_chance(&dice, 20)) {
 		sim_at(sim->now_us + dice_between(&dice, 0, chaos->pace_us), on_signal, contender);
 	}
@@ -100,6 +103,7 @@ static void plan(unsigned number, struct sim_dice *dice)
 			    dice_between(dice, 0, chaos->pace_us / 4));
 	unsigned i;
 
+	job->fails = dice_chance(dice, 40);
 	for (i = 0; i < chaos->client_count; i++) {
 		struct start *start = &starts[number][i];
 		uint64_t most_us = dice_chance(dice, 70) ? 4 * sim->latency_us + sim->jitter_us

@@ -20,7 +20,7 @@
 #define STUCK_S 120
 #define BLOCK 32
 
-bool chaos_plays_calm, chaos_plays_groups;
+enum chaos_mode chaos_mode;
 
 void *chaos_share(size_t size)
 {
@@ -138,6 +138,7 @@ static void tally_add(struct sim_tally *tally, const struct sim_tally *more)
 	tally->together += more->together;
 	tally->changes += more->changes;
 	tally->jobs += more->jobs;
+	tally->records += more->records;
 	tally->skips += more->skips;
 	tally->adoptions += more->adoptions;
 	tally->frees += more->frees;
@@ -195,7 +196,7 @@ static void note(struct chaos_sum *sum)
 
 void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tape, bool trace)
 {
-	struct chaos schedule = {.tape = tape, .groups = chaos_plays_groups};
+	struct chaos schedule = {.tape = tape, .groups = chaos_mode == CHAOS_WITH_GROUPS};
 
 	at_work = worker;
 	chaos = &schedule;
@@ -208,8 +209,10 @@ void chaos_work_one(struct chaos_worker *worker, uint64_t seed, struct tape *tap
 	signal(SIGABRT, on_signal);
 	signal(SIGSEGV, on_signal);
 	signal(SIGPROF, on_signal);
-	if (chaos_plays_calm) {
+	if (chaos_mode == CHAOS_CALM) {
 		calm_play(seed);
+	} else if (chaos_mode == CHAOS_STORMY) {
+		storm_play(seed);
 	} else {
 		chaos_play(seed);
 	}

@@ -53,10 +53,9 @@ struct chaos_work {
 	} kinds[CHAOS_KINDS_MAX];
 };
 
-/* Play calm schedules (calm.h) instead of the ordinary ones? */
-extern bool chaos_plays_calm;
-/* Or schedules with groups? */
-extern bool chaos_plays_groups;
+/* The kind of schedules that are played. */
+enum chaos_mode { CHAOS_ORDINARY, CHAOS_CALM, CHAOS_WITH_GROUPS, CHAOS_STORMY };
+extern enum chaos_mode chaos_mode;
 
 /* Memory that processes share. */
 void *chaos_share(size_t size);

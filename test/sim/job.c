@@ -16,24 +16,23 @@ static uint64_t now_ms(const struct sim_contender *contender)
 
 static void on_time(void *data);
 
-static void leave(struct sim_contender *contender)
-{
-	sim_leave(contender->lock);
-	sim_lock_free(contender->lock);
-}
-
-/* The command has ended. */
+/* The command has ended, and something may have changed since. */
 static void go_on(struct sim_contender *contender)
 {
 	struct sim_lock *lock = contender->lock;
 	const struct min_hold *hold = &contender->hold;
 
 	if (contender->job->once_ms == 0) {
-		leave(contender);
+		sim_leave(lock);
+		sim_lock_free(lock);
 		return;
 	}
-	if (contender->interrupted) {
-		sim_judge_cut_short(contender);
+	if (lock->rules.record_until_us != 0) {
+		if (lock->pending[RLK_RELEASED] == 0 &&
+		    (contender->interrupted || lock->core->state == RLK_IDLE)) {
+			sim_lock_free(lock);
+		}
+		return;
 	}
 	switch (min_hold_next(hold, now_ms(contender), sim_held(lock), contender->interrupted)) {
 	case MIN_HOLD_KEEP:
@@ -46,8 +45,9 @@ static void go_on(struct sim_contender *contender)
 	case MIN_HOLD_RELEASE:
 		sim_lock_free(lock);
 		break;
-	case MIN_HOLD_LEAVE:
-		leave(contender);
+	case MIN_HOLD_REMEMBER:
+		sim_remember(lock,
+			     min_hold_record_ms(hold, now_ms(contender), sim->config.max_ttl_ms));
 		break;
 	}
 }
@@ -73,6 +73,7 @@ static void run(struct sim_contender *contender)
 
 	contender->fate = SIM_RUNS;
 	contender->hold = min_hold_begin(now_ms(contender), 0, job->once_ms);
+	contender->hold.succeeded = !job->fails;
 	sim_judge_run(contender);
 	sim_at(sim->now_us + job->work_us, on_time, contender);
 }
@@ -92,12 +93,15 @@ static void on_tell(struct sim_lock *lock, enum rlk_event news, int status)
 	if (!is_there(contender)) {
 		return;
 	}
-	if (news == RLK_LOST) {
+	if (news == RLK_RELEASED && status == 0) {
+		contender->recorded = true;
+		sim->tally.records++;
+	} else if (news == RLK_LOST) {
 		sim_judge_cut_short(contender);
 	}
 	if (news == RLK_ACQUIRED && !has_lease) {
 		sim_lock_free(lock);
-	} else if (contender->finished && (news == RLK_LOST || has_lease)) {
+	} else if (contender->finished && (news == RLK_LOST || news == RLK_RELEASED || has_lease)) {
 		go_on(contender);
 	}
 }

@@ -23,11 +23,13 @@ struct sim_contender {
 	struct min_hold hold;
 	bool finished; /* The command has ended. */
 	bool interrupted;
+	bool recorded; /* A quorum has stored its record. */
 
 	/* The judge's notes, by the world's time. */
 	uint64_t protects_until_us;		 /* The job must not run again before then. */
 	uint64_t shown_since_us, shown_until_us; /* Nodes have shown it the key of a run. */
 	const struct sim_contender *shown;	 /* Of this one. */
+	uint64_t read_us[SIM_CONTENDERS_MAX]; /* When it first read a lasting key of each runner. */
 };
 
 struct sim_job {
@@ -38,6 +40,7 @@ struct sim_job {
 	 * in place when the work is done. */
 	uint64_t once_ms;
 	uint64_t work_us;
+	bool fails; /* Its command does not exit with 0. */
 	unsigned runs;
 	struct sim_contender contenders[SIM_CONTENDERS_MAX];
 };
@@ -53,7 +56,7 @@ void sim_job_interrupt(struct sim_contender *contender);
 
 /* judge_job.c */
 void sim_judge_run(struct sim_contender *contender);
-/* From now on, its protection lasts only as long as the lease that it has or had last. */
+/* From now on, its protection lasts only as long as its last lease or its stored record. */
 void sim_judge_cut_short(struct sim_contender *contender);
 /* All contenders have made up their minds, or are dead. */
 void sim_judge_job(const struct sim_job *job);

@@ -321,6 +321,13 @@ void sim_judge_told(struct sim_lock *lock, enum rlk_event news, int status)
 {
 	if (news == RLK_LOST || news == RLK_AT_RISK) {
 		sim_fail_if(lock->freed, "news of a lease that was let go of");
+		if (lock->rules.record_until_us != 0) {
+			sim_fail_if(status != REDLOCK_ELOST && sim_client_now(lock->client) <
+								       lock->rules.record_until_us,
+				    "client %u ends its record of %s too early",
+				    lock->client->index, lock->resource);
+			return;
+		}
 		if (news == RLK_LOST && status == REDLOCK_EEXPIRED) {
 			check_in_time(lock);
 		}

@@ -1,9 +1,13 @@
 /* judge_job.c - what must hold for a job that several machines start with unless_held.
  *
- *   1. It does not run again within the protected period: the time of --once, or less if the
- * machine that ran it has lost its lease or was ended, but never less than that lease.
- *   2. A machine that has been waiting behind the keys of a run does not run it again later.
- *   3. If it runs nowhere, some machine has reported an error or crashed. */
+ *   1. It does not run again within the protected period. That is the time of --once, unless the
+ *      machine loses its lease or is ended before a quorum has stored its record, or the servers
+ * lose that record. It is never less than the lease.
+ *   2. A machine does not run it again if it has been waiting behind the keys of a run, or has read
+ *      even one of them long enough before the end of that period.
+ *   3. If it runs nowhere, some machine has reported an error or crashed.
+ *
+ * No rule looks at the state of taken.c. */
 #include <string.h>
 
 #include "core/survey.h"
@@ -17,12 +21,45 @@ static uint64_t lease_until_us(const struct sim_lock *lock)
 	return sim_clock_when(&lock->client->clock, lock->last_until_us);
 }
 
+/* Laws of loss and of one vote: have the servers or their data changed since @since_us? */
+static bool have_servers_changed(uint64_t since_us)
+{
+	bool changed = sim->forgot;
+
+	for (uint32_t servers = sim->all_servers; servers != 0; servers &= servers - 1) {
+		changed |= sim->servers[__builtin_ctz(servers)].lost_us >= since_us;
+	}
+	for (const struct sim_client *client = sim->clients; client != NULL;
+	     client = client->next) {
+		changed |= sim_was_astray(client, since_us);
+	}
+	return changed;
+}
+
+/* The servers' clocks may run faster than the client's, by the drift. */
+static uint64_t record_until_us(const struct sim_contender *contender)
+{
+	const struct sim_lock *lock = contender->lock;
+	uint64_t end_us = contender->job->fails ? lock->rules.record_until_us
+						: rlk_us(contender->hold.until_ms);
+	uint64_t from_us = sim_clock_at(&lock->client->clock, lock->asked_us[RLK_RELEASED]);
+	uint32_t duration_ms = (uint32_t)((end_us - from_us) / 1000);
+
+	return sim_clock_when(&lock->client->clock,
+			      rlk_valid_until_us(from_us, duration_ms, sim->config.drift_ppm));
+}
+
 void sim_judge_cut_short(struct sim_contender *contender)
 {
-	uint64_t until_us = contender->lock->status[RLK_LOST] == REDLOCK_ELOST
-				    ? sim->now_us
-				    : lease_until_us(contender->lock) - RLK_EARLY_US;
+	const struct sim_lock *lock = contender->lock;
+	uint64_t until_us = lease_until_us(lock) - RLK_EARLY_US;
 
+	if (lock->status[RLK_LOST] == REDLOCK_ELOST && sim->now_us < until_us) {
+		until_us = sim->now_us;
+	}
+	if (contender->recorded && !have_servers_changed(lock->asked_us[RLK_ACQUIRED])) {
+		until_us = record_until_us(contender);
+	}
 	if (until_us < contender->protects_until_us) {
 		contender->protects_until_us = until_us;
 	}
@@ -34,20 +71,40 @@ static bool has_expired(const struct sim_lock *lock)
 	return !lock->freed && sim->now_us >= lease_until_us(lock);
 }
 
-static bool protects(struct sim_contender *contender)
+static uint64_t protected_until_us(struct sim_contender *contender)
 {
-	const struct sim_client *client = contender->lock->client;
+	const struct sim_lock *lock = contender->lock;
 
+	/* Law of the API: closing a client releases its leases. */
+	if (contender->fate != SIM_RUNS || (lock->client->closing && !contender->recorded)) {
+		return 0;
+	}
 	/* Law of pauses: a client that has just been resumed may not have been told of the loss
 	 * yet. */
-	if (client->killed || client->paused || has_expired(contender->lock)) {
+	if (lock->client->killed || lock->client->paused || has_expired(lock) ||
+	    contender->interrupted || lock->rules.record_until_us != 0) {
 		sim_judge_cut_short(contender);
 	}
-	/* Law of the API: closing a client releases its locks. */
-	return sim->now_us < contender->protects_until_us && !client->closing;
+	return contender->protects_until_us;
 }
 
-/* Laws of silence, pauses and one vote. Long enough for two looks that are a node timeout apart,
+/* Law of silence: a machine cannot tell a lease from an attempt within half a TTL, and needs time
+ * to finish its look and the attempt that it has begun. The rest allows for the clocks. */
+static uint64_t long_enough_us(const struct sim_job *job)
+{
+	uint64_t look_ms = sim->config.connect_timeout_ms + 2 * sim->config.node_timeout_ms;
+
+	return rlk_us(look_ms > job->ttl_ms / 2 ? look_ms : job->ttl_ms / 2) / 5 * 6;
+}
+
+/* Laws of pauses and of one vote. */
+static bool has_watched_since(const struct sim_client *client, uint64_t since_us)
+{
+	return client->resumed_us < sim_clock_at(&client->clock, since_us) &&
+	       !sim_was_astray(client, since_us);
+}
+
+/* Law of silence. Long enough for two looks that are a node timeout apart,
  * however slow each of them is? */
 static bool has_waited_behind_a_run(const struct sim_contender *contender)
 {
@@ -55,8 +112,7 @@ static bool has_waited_behind_a_run(const struct sim_contender *contender)
 	uint64_t enough_ms = 4 * sim->config.node_timeout_ms + 3 * sim->config.connect_timeout_ms;
 
 	return contender->shown_until_us - contender->shown_since_us > rlk_us(enough_ms) &&
-	       client->resumed_us < sim_clock_at(&client->clock, contender->shown_since_us) &&
-	       !sim_was_astray(client, contender->shown_since_us);
+	       has_watched_since(client, contender->shown_since_us);
 }
 
 void sim_judge_run(struct sim_contender *contender)
@@ -68,10 +124,16 @@ void sim_judge_run(struct sim_contender *contender)
 
 	sim_note("client %u runs %s", client->index, job->name);
 	for (i = 0; i < SIM_CONTENDERS_MAX; i++) {
-		sim_fail_if(job->contenders[i].protects_until_us != 0 &&
-				    protects(&job->contenders[i]),
+		uint64_t until_us = protected_until_us(&job->contenders[i]),
+			 read_us = contender->read_us[i];
+
+		sim_fail_if(sim->now_us < until_us,
 			    "client %u runs %s again within the protected period", client->index,
 			    job->name);
+		sim_fail_if(read_us != 0 && read_us + long_enough_us(job) < until_us &&
+				    has_watched_since(client, read_us),
+			    "client %u runs %s again after it has read the key of the first run",
+			    client->index, job->name);
 	}
 	sim_fail_if(has_waited_behind_a_run(contender),
 		    "client %u runs %s again after it has waited behind the first run",
@@ -88,14 +150,17 @@ void sim_judge_run(struct sim_contender *contender)
 
 static bool is_key_of(const struct sim_contender *runner, const struct rlk_answer *answer)
 {
-	const struct rlk_attempt *attempt;
-
-	if (runner->fate != SIM_RUNS || !sim_held(runner->lock)) {
+	if (runner->fate != SIM_RUNS || answer->text_len != RLK_TOKEN_LEN) {
 		return false;
 	}
-	attempt = runner->lock->core->attempt;
-	return attempt->token_len == answer->text_len &&
-	       memcmp(attempt->token, answer->text, answer->text_len) == 0;
+	if (sim_held(runner->lock)) {
+		return memcmp(runner->lock->core->attempt->token, answer->text, RLK_TOKEN_LEN) == 0;
+	}
+	/* Evaluate a copy, because a record that is not stored yet must not shorten the period. */
+	struct sim_contender copy = *runner;
+
+	return memcmp(runner->lock->rules.token, answer->text, RLK_TOKEN_LEN) == 0 &&
+	       sim->now_us < protected_until_us(&copy);
 }
 
 /* Law of silence: a look that began before the lease may have read the other nodes before they had
@@ -108,8 +173,16 @@ static bool predates_lease(const struct sim_client *client, const struct rlk_req
 	return look->start_us < sim_clock_at(&client->clock, runner->lock->leases[0].since_us);
 }
 
-static void note_shown(struct sim_contender *contender, const struct sim_contender *runner)
+static void note_shown(struct sim_contender *contender, const struct sim_contender *runner,
+		       const struct sim_message *message)
 {
+	const struct rlk_survey *look = (const struct rlk_survey *)message->request->asker;
+	uint64_t *read_us = &contender->read_us[runner - contender->job->contenders];
+
+	if (*read_us == 0 && !look->told &&
+	    rlk_us((uint64_t)message->answer.remaining_ms) > long_enough_us(contender->job)) {
+		*read_us = message->run_us;
+	}
 	/* A later lease has another token. */
 	if (contender->shown != runner ||
 	    contender->shown_since_us < runner->lock->leases[0].since_us) {
@@ -142,7 +215,7 @@ void sim_job_answered(const struct sim_conn *conn, const struct sim_message *mes
 
 				if (is_key_of(runner, &message->answer) &&
 				    !predates_lease(conn->client, message->request, runner)) {
-					note_shown(contender, runner);
+					note_shown(contender, runner, message);
 				}
 			}
 		}

@@ -5,12 +5,13 @@
  *      neither before nor after; it does not come to life again, nor last longer than it may be
  * held.
  *   3. A lock that loses its lease was warned, once.
- *   4. Only the holder of a lease sets its key again on a node; nothing is asked for that has been
- *      released already.
+ *   4. Only the holder of a lease or record sets its key again on a node; nothing is asked for that
+ * has been released already.
  *   5. No client asks a node for its vote that may have forgotten an earlier vote.
  *   6. A lease passes from lock to lock of one client neither often nor long, and a reader's not at
  *      all.
- *   7. An adoption that is not reported as a success deletes no key. */
+ *   7. An adoption that is not reported as a success deletes no key.
+ *   8. A record is no lease, and its key is restored with the time that is left. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -43,6 +44,8 @@ void sim_rules_turn(const struct sim_client *client)
 				    now_us > client->resumed_us + slack_us(lock),
 			    "client %u waits for %s for longer than it wanted to", client->index,
 			    lock->resource);
+		sim_fail_if(sim_held(lock) && lock->rules.record_until_us != 0,
+			    "client %u holds %s under a record", client->index, lock->resource);
 		sim_fail_if(sim_held(lock) && lock->core->attempt->taken,
 			    "client %u holds %s, and knows that it is lost", client->index,
 			    lock->resource);
@@ -241,11 +244,32 @@ static bool goes_on_with_other_lists(const struct rlk_lock *lock)
 	       rlk_lists_any_agrees(&lock->round.lists, lock->round.yes);
 }
 
+static void check_repair(const struct sim_client *client, unsigned node,
+			 const struct rlk_lock *owner, uint32_t ttl_ms)
+{
+	const struct sim_lock *lock = client->locks;
+	uint64_t now_us = sim_client_now(client), left_us;
+
+	while (lock->core != owner) {
+		lock = lock->next_live;
+	}
+	if (lock->rules.record_until_us == 0) {
+		sim_fail_if(!goes_on_with_other_lists(owner) &&
+				    now_us >= atomic_load(&owner->valid_until_us),
+			    "client %u repairs what it does not hold on node %u", client->index,
+			    node);
+		return;
+	}
+	left_us = rlk_until(lock->rules.record_until_us, now_us);
+	sim_fail_if(rlk_us(ttl_ms) < left_us || rlk_us(ttl_ms - 1) > left_us,
+		    "client %u restores a record on node %u with the wrong TTL", client->index,
+		    node);
+}
+
 void sim_rules_sent(const struct sim_client *client, unsigned node,
 		    const struct rlk_request *request, const struct rlk_command *command)
 {
 	const struct rlk_attempt *attempt = (const struct rlk_attempt *)request->asker;
-	const struct rlk_lock *owner;
 
 	if (command->op == RLK_OP_RELEASE) {
 		check_release(client, attempt);
@@ -265,8 +289,7 @@ void sim_rules_sent(const struct sim_client *client, unsigned node,
 	sim_fail_if(command->op == RLK_OP_ACQUIRE &&
 			    sim->now_us < client->links[node].conn->standing.early_us,
 		    "client %u asks node %u for its vote, which is too young", client->index, node);
-	owner = attempt->owner;
-	sim_fail_if(command->op == RLK_OP_REPAIR && !goes_on_with_other_lists(owner) &&
-			    sim_client_now(client) >= atomic_load(&owner->valid_until_us),
-		    "client %u repairs what it does not hold on node %u", client->index, node);
+	if (command->op == RLK_OP_REPAIR) {
+		check_repair(client, node, attempt->owner, command->ttl_ms);
+	}
 }

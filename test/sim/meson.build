@@ -22,7 +22,7 @@ scene_sources = files(
   'scene_reconnect.c', 'scene_removed_nodes.c', 'scene_repair.c', 'scene_replies.c',
   'scene_several.c', 'scene_shared.c', 'scene_token.c', 'scene_vote.c', 'scene_wait.c',
   'scene_group.c', 'scene_group_lists.c', 'scene_group_wait.c', 'scene_witnesses.c',
-  'scene_minority.c',
+  'scene_minority.c', 'scene_record.c',
 )
 test_sim_scenes = executable('test_sim_scenes', scene_sources, dependencies: sim_dep,
   override_options: unoptimized)
@@ -39,7 +39,7 @@ chaos_sources = files(
   'chaos_shrink.c', 'chaos_users.c', 'chaos_workers.c',
   'chaos_failovers.c', 'chaos_groups.c', 'chaos_permits.c', 'calm_burst.c', 'calm_turns.c',
   'chaos_operator.c',
-  'calm_crowd.c',
+  'calm_crowd.c', 'storm.c',
 )
 test_sim_chaos = executable('test_sim_chaos', chaos_sources, dependencies: sim_dep)
 test('chaos', test_sim_chaos,
@@ -47,6 +47,10 @@ test('chaos', test_sim_chaos,
   timeout: 180)
 test('calm', test_sim_chaos,
   args: '--calm',
+  suite: 'sim',
+  timeout: 180)
+test('storms', test_sim_chaos,
+  args: '--storms',
   suite: 'sim',
   timeout: 180)
 test('groups', test_sim_chaos,

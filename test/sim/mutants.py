@@ -7,8 +7,8 @@ BUILD is the build directory, with test_sim_scenes and test_sim_chaos. Each patc
 breaks a rule: its first line says which one, and how. The second line is "unsafe" if the mutant
 breaks safety. Random schedules alone must then catch it, unless that line goes on with a colon and
 the reason why they cannot. The other mutants may also be caught by a scene.
-A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones, and one
-whose name begins with GROUP_ gets schedules with groups.
+A mutant whose name begins with CALM_ gets calm schedules instead of the ordinary ones. Likewise,
+GROUP_ selects schedules with groups, and STORM_ stormy ones.
 Fails if a mutant is not caught, or if something is found where nothing is broken.
 """
 
@@ -28,6 +28,7 @@ from mutant_builder import CHAOS, PATCHES, SCENES, MutantBuilder
 
 
 QUICK = 2000  # So many schedules take less time than the scenes.
+KINDS = {"CALM": ["--calm"], "GROUP": ["--groups"], "STORM": ["--storms"]}
 
 
 class Mutant(NamedTuple):
@@ -61,7 +62,7 @@ class Lab:
     def by_chaos(self, room, schedules, name=""):
         """(Schedules that it took, or None; what was found.)"""
         options = f"--as-it-is --stop --jobs 1 --seeds {schedules} --seed {self.seed}".split()
-        kind = {"CALM": ["--calm"], "GROUP": ["--groups"]}.get(name.partition("_")[0], [])
+        kind = KINDS.get(name.partition("_")[0], [])
         text = run(room / CHAOS, *options, *kind)
         if text is None:
             return None, "nothing"

@@ -341,6 +341,7 @@ TEST(a_job_is_not_protected_by_a_lease_that_expired_during_a_pause)
 	for (i = 0; i < 8; i++) {
 		scene(3);
 		job = job_once(30000);
+		job->fails = true;
 		first = sim_job_start(job, 0, alice, 60000);
 		sim_run(1 * S);
 		sim_client_pause(alice);
@@ -362,6 +363,7 @@ TEST(a_signal_after_the_job_leaves_its_lease_in_place)
 
 	scene(3);
 	job = job_once(30000);
+	job->fails = true;
 	sim_job_start(job, 0, alice, 60000);
 	sim_run(1 * S);
 	sim_job_interrupt(&job->contenders[0]);

@@ -250,10 +250,11 @@ struct sim_resource {
 /* What the judge remembers of a lock, for the rules that its client has to keep to; all times by
  * the client's clock. */
 struct sim_rules {
-	uint64_t told_by_us;   /* When an acquire must have been told of. */
-	uint64_t begun_us;     /* When the lease began. */
-	uint64_t warned_of_us; /* The end of which there was a warning. */
-	bool let_go;	       /* The user did. */
+	uint64_t told_by_us;	  /* When an acquire must have been told of. */
+	uint64_t begun_us;	  /* When the lease began. */
+	uint64_t warned_of_us;	  /* The end of which there was a warning. */
+	uint64_t record_until_us; /* The end of the record that the lease has become, or 0. */
+	bool let_go;		  /* The user did. */
 	/* The attempt of its last adoption, unless that was reported as a success. */
 	const struct rlk_attempt *adoption;
 	char token[RLK_TOKEN_MAX]; /* Of that adoption, or of the lease that it has left. */
@@ -308,6 +309,7 @@ int sim_park(struct sim_lock *lock, uint64_t deadline_us);
 int sim_extend(struct sim_lock *lock);
 int sim_release(struct sim_lock *lock, bool tell);
 int sim_leave(struct sim_lock *lock);
+int sim_remember(struct sim_lock *lock, uint32_t duration_ms);
 int sim_cancel(struct sim_lock *lock);
 void sim_lock_free(struct sim_lock *lock);
 bool sim_held(const struct sim_lock *lock);
@@ -344,6 +346,7 @@ struct sim_tally {
 	uint64_t changes;   /* Of the lists of a client that runs. */
 	uint64_t jobs;	    /* Runs of jobs that only one machine is to run... */
 	uint64_t skips;	    /* ...and machines that left such a job to another. */
+	uint64_t records;   /* Of finished jobs, stored by a quorum. */
 	uint64_t adoptions; /* That were reported as failures. */
 	uint64_t frees;	    /* Queries that found a lock free. */
 	uint64_t early;	    /* Leases begun or lengthened with early votes. */

@@ -191,6 +191,7 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 		  : wait_ms == UINT64_MAX ? "waits for ever for"
 					  : "waits a while for");
 	if (lock->core->state == RLK_IDLE) {
+		lock->rules.record_until_us = 0;
 		sim_rules_use_token(lock);
 	}
 	status = rlk_lock_acquire(lock->core, wait_ms);
@@ -254,18 +255,40 @@ int sim_release(struct sim_lock *lock, bool tell_me)
 	return started(lock, status);
 }
 
+static void note_left_token(struct sim_lock *lock)
+{
+	if (sim_held(lock)) {
+		memcpy(lock->rules.token, lock->core->attempt->token,
+		       lock->core->attempt->token_len);
+	}
+}
+
 int sim_leave(struct sim_lock *lock)
 {
 	int status;
 
 	say(lock, "leaves");
-	if (sim_held(lock)) {
-		memcpy(lock->rules.token, lock->core->attempt->token,
-		       lock->core->attempt->token_len);
-	}
+	note_left_token(lock);
 	status = rlk_lock_leave(lock->core);
 	if (status == 0) {
 		sim_rules_let_go(lock);
+	}
+	return started(lock, status);
+}
+
+int sim_remember(struct sim_lock *lock, uint32_t duration_ms)
+{
+	int status;
+
+	say(lock, "leaves a record of");
+	note_left_token(lock);
+	lock->rules.record_until_us = sim_client_now(lock->client) + 1000 * (uint64_t)duration_ms;
+	status = rlk_lock_remember(lock->core, duration_ms);
+	expect(lock, RLK_RELEASED, status);
+	if (status == 0) {
+		sim_rules_let_go(lock);
+	} else {
+		lock->rules.record_until_us = 0;
 	}
 	return started(lock, status);
 }

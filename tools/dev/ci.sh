@@ -21,7 +21,7 @@ nodejs       the Node.js package
 go           the Go package
 released     the command and the sample programs of each earlier release, beside this one
 switchovers  a real failover under Sentinel and in a Cluster, and changes to the URL of a group
-schedules    200,000 random and 100,000 calm schedules in the simulator
+schedules    200,000 random, 100,000 calm and 100,000 stormy schedules in the simulator
 '
 nightly_checks='
 clang        clang, without assertions and without TLS, warnings as errors; unit and sim
@@ -359,6 +359,7 @@ check_schedules()
 {
 	step "200,000 random schedules" ./dev sim "${schedules_seed[@]}" --seeds 200000 || true
 	step "100,000 calm schedules" ./dev sim --calm "${schedules_seed[@]}" --seeds 100000 || true
+	step "100,000 stormy schedules" ./dev sim --storms "${schedules_seed[@]}" --seeds 100000 || true
 }
 
 check_million()

@@ -91,12 +91,14 @@ DETAILS
 		;;
 	sim)
 		cat <<'DETAILS'
-./dev sim [--calm | --groups] [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--stop] [--lift NAME]
+./dev sim [--calm | --groups | --storms] [--seeds N] [--seed FIRST] [--jobs J] [--trace] [--stop]
+          [--lift NAME]
 Without --seed, each run uses different schedules. Violations are counted by kind, and the first
 failing schedule is shortened and printed. With --stop, the run ends there.
 With --lift, schedules break one assumption: clocks, data, addresses, agreement or witnesses.
 With --calm, a majority of the servers stays healthy, and no job may be disturbed.
 With --groups, the nodes include Sentinel groups and Clusters, which fail over.
+With --storms, several machines start one job amid many failures.
 DETAILS
 		;;
 	mutants)
