@@ -77,6 +77,16 @@ static void reap_guardian(struct control *control)
 	control->guardian = 0;
 }
 
+void control_reap(struct control *control)
+{
+	pid_t pid;
+	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+		if (pid == control->guardian) {
+			control->guardian = 0;
+		}
+	}
+}
+
 /* The guardian was killed: do its work. Blocks for a short time at most; there
  * is nothing more important to do. */
 static void take_over(struct control *control)
@@ -95,8 +105,7 @@ static void take_over(struct control *control)
 		}
 		job_kill(job);
 		clock_sleep_ms(SCAN_MS);
-		while (waitpid(-1, NULL, WNOHANG) > 0) {
-		}
+		control_reap(control);
 	}
 }
 

@@ -121,6 +121,10 @@ void control_kill(struct control *control);
 /* Have the guardian check its clock, in case a signal has stopped the guardian. */
 void control_wake(const struct control *control);
 
+/* Reap the children that have exited. The tool adopts the job's daemons when the guardian exits,
+ * and as process 1 it adopts every orphan of its container. */
+void control_reap(struct control *control);
+
 /* Stop listening; the handle closes with the loop's next turns. */
 void control_unwatch(struct control *control);
 

@@ -320,7 +320,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 /* ---- Signals --------------------------------------------------------------------------------- */
 
 static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR1,
-				      SIGUSR2, SIGTSTP, SIGCONT, 0};
+				      SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD, 0};
 
 static void pass_on(struct run *run, int signum)
 {
@@ -371,6 +371,8 @@ static void on_signal(int signum, void *data)
 		stop(run);
 	} else if (signum == SIGCONT) {
 		resume(run);
+	} else if (signum == SIGCHLD) {
+		control_reap(&run->control);
 	} else {
 		pass_on(run, signum);
 	}
@@ -567,6 +569,7 @@ static int watch(struct run *run)
 	int error = control_watch(&run->control, loop, on_news, run);
 	if (error == 0) {
 		error = signals_watch(&run->signals, loop, watched_signals, on_signal, run);
+		control_reap(&run->control); /* Inherited children may have exited already. */
 	}
 	if (error != 0) {
 		out_note(run->name, "%s", uv_strerror(error));

@@ -1,13 +1,14 @@
 """`run`: a command never goes on without the lock."""
 
+import os
 import signal
 import subprocess
 import time
 
 import pytest
 
-from jobs import kill
-from processes import Program, listens, lives, parent, read, redlock, start, until
+from jobs import await_process, kill
+from processes import Program, listens, lives, parent, read, redlock, start, stat, until
 from server_faults import freeze
 from servers import count
 
@@ -204,3 +205,36 @@ def test_orphans_are_reaped_while_the_command_runs(nodes):
     parents = f"{parent(int(tool.out))},{tool.pid}"
     states = ["ps", "-o", "stat=", "--ppid", parents]
     until(lambda: b"Z" not in subprocess.check_output(states))
+
+
+def test_a_daemon_is_reaped_after_the_command_has_exited(nodes):
+    tool = start("run --min-hold 1h -c 'setsid sleep 60 & echo $! >daemon' reaper")
+    daemon = await_process("daemon")
+    until(lambda: parent(daemon) == tool.pid)
+    kill(daemon)
+    until(lambda: stat(daemon)[0] == "X")
+    assert tool.code is None and tool.end().code == 0
+
+
+def children_of(pid):
+    return [int(child) for child in Program("pgrep", "-P", str(pid)).wait().out.split()]
+
+
+def test_as_process_1_the_orphans_of_health_checks_are_reaped(nodes):
+    unshare = ["unshare", "--pid", "--kill-child", "--mount-proc"]
+    if Program(*unshare, "true").wait().code != 0:
+        pytest.skip("needs root and PID namespaces")
+    script = "trap 'exit 7' TERM; echo; while :; do sleep 0.05; done"
+    container = Program(*unshare, os.environ["REDLOCK_TOOL"], "run", "-c", script, "init")
+    until(lambda: container.out)
+    (tool,) = children_of(container.pid)
+    before = children_of(tool)
+    check = "for i in 1 2 3 4 5; do sleep 60 & done"
+    Program("nsenter", "--pid", "--target", str(tool), "sh", "-c", check).wait()
+    orphans = set(children_of(tool)) - set(before)
+    assert len(orphans) == 5
+    for orphan in orphans:
+        kill(orphan)
+    until(lambda: children_of(tool) == before)
+    kill(tool, signal.SIGTERM)
+    assert container.wait().code == 7
