@@ -103,7 +103,11 @@ static void take_over(struct control *control)
 			control->goes_on = orphans_report_survivors(control->lock_name, job);
 			return;
 		}
+		bool first = !job->killed;
 		job_kill(job);
+		if (first) {
+			orphans_report_killed(control->lock_name, job, GUARDIAN_NAME " was killed");
+		}
 		clock_sleep_ms(SCAN_MS);
 		control_reap(control);
 	}

@@ -48,13 +48,13 @@ struct guardian {
 	bool ending;  /* TERM was sent: later renewals change nothing. */
 	bool goes_on; /* The wait for a process that survived KILL was given up. */
 	bool for_lease;
+	bool tool_gone;
 	bool leader_gone;
 	int leader_status;
 	uint64_t leader_gone_at_ms;
 	int refusal; /* errno of the execution, or 0. */
 	bool stop_asked;
-	bool end_asked; /* The whole group got a signal, so the rest is ending. */
-	bool by_signal; /* COMMAND was still running then. */
+	bool by_signal; /* COMMAND was still running when it was asked to exit. */
 	struct terminal terminal;
 };
 
@@ -68,6 +68,19 @@ static void widen_job(struct guardian *guardian)
 	}
 }
 
+static const char *reason_to_kill(const struct guardian *guardian)
+{
+	if (guardian->tool_gone) {
+		return "redlock itself was killed";
+	}
+	if (guardian->for_lease || !guardian->ending) {
+		return "the lock could not be kept. For more time to shut down, increase --ttl and "
+		       "--kill-after";
+	}
+	return "the time to exit after TERM is up. Increase --kill-after, or have the command wait "
+	       "for its children; in a shell, start the program with 'exec'";
+}
+
 static void kill_job(struct guardian *guardian)
 {
 	bool first = !guardian->job.killed;
@@ -76,11 +89,13 @@ static void kill_job(struct guardian *guardian)
 	}
 	widen_job(guardian);
 	job_kill(&guardian->job);
-	guardian->ending = true;
 	if (first) {
+		orphans_report_killed(guardian->command->lock_name, &guardian->job,
+				      reason_to_kill(guardian));
 		/* Report them at once, since two holders may soon be at work. */
 		orphans_report_survivors(guardian->command->lock_name, &guardian->job);
 	}
+	guardian->ending = true;
 }
 
 /* KILL follows after the grace or when the lease ends, whichever is first. */
@@ -99,12 +114,6 @@ static void end_for_lease(struct guardian *guardian, uint64_t now_ms)
 	guardian->for_lease = true;
 	widen_job(guardian);
 	job_signal(&guardian->job, SIGTERM);
-	begin_grace(guardian, now_ms);
-}
-
-static void end_leftovers(struct guardian *guardian, uint64_t now_ms)
-{
-	job_term_rest(&guardian->job);
 	begin_grace(guardian, now_ms);
 }
 
@@ -150,13 +159,12 @@ static bool has_exited(const struct guardian *guardian)
 
 static void ask_to_exit(struct guardian *guardian, int signum)
 {
-	guardian->end_asked = true;
 	guardian->by_signal = guardian->by_signal || !has_exited(guardian);
 	widen_job(guardian);
 	if (signum == SIGHUP || signum == SIGQUIT) {
 		/* A server may take these as a request, for example to reload, that is not meant
 		 * for its workers. Those are stopped if COMMAND exits. */
-		members_scan(&guardian->job);
+		job_claim(&guardian->job);
 		job_signal_group(&guardian->job, signum);
 		return;
 	}
@@ -255,7 +263,11 @@ static void reap(struct guardian *guardian)
 			guardian->leader_gone = true;
 			guardian->leader_status = status;
 			guardian->leader_gone_at_ms = clock_ms();
-			guardian->job.beyond_group |= WIFSIGNALED(status);
+			if (WIFSIGNALED(status) && !guardian->job.beyond_group) {
+				/* The signal did not come from us, and may have hit others too. */
+				guardian->job.beyond_group = true;
+				job_claim(&guardian->job);
+			}
 		}
 	}
 }
@@ -263,12 +275,13 @@ static void reap(struct guardian *guardian)
 /* COMMAND has ended, and the job has not. The lease is still renewed meanwhile. */
 static void watch_leftovers(struct guardian *guardian, uint64_t now_ms)
 {
-	if (guardian->end_asked || !WIFEXITED(guardian->leader_status)) {
-		end_leftovers(guardian, now_ms);
+	if (job_had_term(&guardian->job)) {
+		begin_grace(guardian, now_ms);
 	} else if (now_ms >= guardian->leader_gone_at_ms + DETACH_MS ||
 		   now_ms >= guardian->term_at_ms) {
-		orphans_report(guardian->command->lock_name, guardian->job.group);
-		end_leftovers(guardian, now_ms);
+		orphans_report(guardian->command->lock_name, &guardian->job);
+		job_term_rest(&guardian->job);
+		begin_grace(guardian, now_ms);
 	}
 }
 
@@ -360,7 +373,7 @@ static void watch_command(struct guardian *guardian)
 		}
 		watch_clock(guardian);
 	}
-	/* The tool is dead. */
+	guardian->tool_gone = true;
 	while (guardian->job.group > 0 && !finish(guardian)) {
 		kill_job(guardian);
 		clock_sleep_ms(SCAN_MS);

@@ -167,9 +167,11 @@ void terminal_return(const struct terminal *terminal, pid_t group);
 
 /* ---- Processes that outlive COMMAND ---------------------------------------------------------- */
 
-/* Report the processes that COMMAND has left running, which are about to be ended with the group,
- * and how to let them go on. Only for the guardian, whose children they are. */
-void orphans_report(const char *lock_name, pid_t group);
+/* Name the processes that COMMAND has left running, which are about to get TERM. */
+void orphans_report(const char *lock_name, struct job *job);
+
+/* Name the processes that the first job_kill() has just reached. @reason follows "because". */
+void orphans_report_killed(const char *lock_name, const struct job *job, const char *reason);
 
 /* After KILL, name the processes of the job that cannot be stopped, each only once, and return true
  * if there are any. For example, only root can stop a command that was started by sudo. */

@@ -77,25 +77,40 @@ static void signal_recorded(const struct job *job, int signum)
 	}
 }
 
-void job_signal(struct job *job, int signum)
+void job_claim(struct job *job)
 {
 	scan(job);
+	struct record *record = job_record(job);
+	for (size_t i = 0; i < record->count; i++) {
+		record->list[i].claimed = record->list[i].role == ROLE_MEMBER;
+	}
+}
+
+void job_signal(struct job *job, int signum)
+{
+	job_claim(job);
 	signal_recorded(job, signum);
 }
 
-static bool anyone_had_term(const struct record *record)
+static bool any_member(const struct record *record, bool had_term)
 {
 	for (size_t i = 0; i < record->count; i++) {
-		if (record->list[i].had_term) {
+		if (record->list[i].role == ROLE_MEMBER && record->list[i].had_term == had_term) {
 			return true;
 		}
 	}
 	return false;
 }
 
+bool job_had_term(const struct job *job)
+{
+	return any_member(job_record(job), true) && !any_member(job_record(job), false);
+}
+
 void job_term_rest(struct job *job)
 {
-	if (!scan(job) || !anyone_had_term(job_record(job))) {
+	job_claim(job);
+	if (!any_member(job_record(job), true)) {
 		signal_recorded(job, SIGTERM);
 		return;
 	}
@@ -116,16 +131,17 @@ void job_continue(const struct job *job)
 
 void job_kill(struct job *job)
 {
-	if (!job->killed && job->beyond_group) {
-		/* A scan takes a while on a large machine. STOP halts the work on time and, unlike
-		 * KILL, leaves children linked to their parents. */
-		signal_recorded(job, SIGSTOP);
+	if (job->killed) {
+		job_signal(job, SIGKILL);
+		return;
 	}
-	job_signal(job, SIGKILL);
-	if (!job->killed) {
-		job->killed = true;
-		job->killed_at_ms = clock_ms();
-	}
+	job->killed = true;
+	/* A scan takes a while on a large machine. STOP halts the work on time and, unlike KILL,
+	 * leaves children linked to their parents. */
+	signal_recorded(job, SIGSTOP);
+	members_scan(job);
+	signal_recorded(job, SIGKILL);
+	job->killed_at_ms = clock_ms();
 }
 
 /* Our own zombies count, because they may have forked a child that the scan has missed. */

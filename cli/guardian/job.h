@@ -25,6 +25,7 @@ struct descendant {
 	enum role role;
 	bool nested;	  /* A nested `redlock run` forwards signals to it. */
 	bool whole_group; /* Its process group consists of members only. */
+	bool claimed;	  /* Its session was part of the job when the job was signaled. */
 	bool had_term;	  /* It was sent TERM, or its parent was before forking it. */
 	bool reported;	  /* It was named as a process that cannot be stopped. */
 };
@@ -79,8 +80,14 @@ int job_init(struct job *job);
 
 void job_signal_group(const struct job *job, int signum);
 
-/* Record the members, because the signal may cut the links between them, and then signal them. */
+/* Record the members and claim their sessions, because a signal may cut the links between them. */
+void job_claim(struct job *job);
+
+/* Call job_claim(), and then signal the members. */
 void job_signal(struct job *job, int signum);
+
+/* Is every recorded member known to have had TERM? */
+bool job_had_term(const struct job *job);
 
 /* Send TERM to the members that have not had it. Many programs abandon their cleanup if it comes
  * twice. */

@@ -9,8 +9,10 @@
  *               +- orphan                          another session    a daemon: left running
  *
  * The guardian is a subreaper, so all of these remain its descendants. Once a signal has killed su,
- * its child looks like a daemon. Members are therefore recorded before the first signal, and remain
- * members. An orphan that appears later is a member if it shares a member's session. */
+ * its child looks like a daemon. The members' sessions are therefore claimed before each signal. A
+ * member remains one while it is in a claimed session, and an orphan that appears there becomes
+ * one. A daemon that the job starts during its cleanup creates a new session, so it is left
+ * running, even if a scan has seen it before it detached. After KILL, no member can leave. */
 #include "job.h"
 
 #include <stdlib.h>
@@ -66,13 +68,35 @@ static const struct descendant *find_parent(const struct scan *scan, const struc
 
 /* ---- The rules ------------------------------------------------------------------------------- */
 
+static bool claims(const struct scan *scan, const struct descendant *recorded, pid_t session)
+{
+	return recorded->role == ROLE_MEMBER && recorded->process.session == session &&
+	       (recorded->claimed || scan->job->killed);
+}
+
+static bool is_claimed(const struct scan *scan, pid_t session)
+{
+	const struct record *record = job_record(scan->job);
+	for (size_t i = 0; i < record->count; i++) {
+		if (claims(scan, &record->list[i], session)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool remains_member(const struct scan *scan, const struct process *member)
+{
+	return scan->job->beyond_group && (scan->job->killed || is_claimed(scan, member->session));
+}
+
 /* Is this orphan in a session or a process group that the job has created? */
 static bool was_left_by_member(const struct scan *scan, const struct process *orphan)
 {
 	const struct record *record = job_record(scan->job);
 	for (size_t i = 0; i < record->count; i++) {
 		const struct descendant *one = &record->list[i];
-		if (one->role == ROLE_MEMBER && one->process.session == orphan->session &&
+		if (claims(scan, one, orphan->session) &&
 		    (orphan->session != scan->session ||
 		     (one->whole_group && one->process.group == orphan->group))) {
 			return true;
@@ -81,7 +105,7 @@ static bool was_left_by_member(const struct scan *scan, const struct process *or
 	return false;
 }
 
-/* The role of a process that is neither in COMMAND's group nor a recorded member. */
+/* The role of a process that add() has not found to be a member. */
 static enum role role_of(const struct scan *scan, const struct descendant *one,
 			 const struct descendant *parent)
 {
@@ -172,10 +196,11 @@ static bool add(const struct process *process, void *data)
 		return false;
 	}
 	if (known != NULL && known->role == ROLE_MEMBER) {
-		one.role = ROLE_MEMBER;
+		one.role = remains_member(scan, process) ? ROLE_MEMBER : ROLE_UNRELATED;
 		one.had_term = known->had_term;
 		one.reported = known->reported;
-	} else if (job_group_has(scan->job, process)) {
+	}
+	if (job_group_has(scan->job, process)) {
 		one.role = ROLE_MEMBER;
 	}
 	scan->list[scan->count++] = one;
@@ -187,6 +212,7 @@ static void copy_role(struct record *record, const struct scan *scan, enum role 
 	for (size_t i = 0; i < scan->count && record->count < RECORD_MAX; i++) {
 		struct descendant one = scan->list[i];
 		if (one.role == role) {
+			one.claimed = is_claimed(scan, one.process.session);
 			one.whole_group = has_only_members(scan, one.process.group);
 			record->list[record->count++] = one;
 		}

@@ -9,50 +9,84 @@
 
 #include "../output/output.h"
 
+#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* At most this many processes are named; the rest are counted. */
-#define NAMED_MAX 5
+#define NAMED_MAX 10
 
-/* ---- Processes that COMMAND has left running ------------------------------------------------- */
+/* ---- Processes that are being stopped -------------------------------------------------------- */
 
-void orphans_report(const char *lock_name, pid_t group)
+struct names {
+	char text[(NAMED_MAX + 1) * 80];
+};
+
+/* Returns false if no running member passes @filter. */
+static bool name_members(struct names *names, const struct job *job,
+			 bool (*filter)(const struct descendant *member))
 {
-	char path[64];
-	char list[400] = "";
-	char name[64];
+	const struct record *record = job_record(job);
 	size_t used = 0;
 	unsigned count = 0;
-	int pid;
-	/* One short file: to look through all processes would keep the lock for longer. */
-	snprintf(path, sizeof path, "/proc/self/task/%d/children", (int)getpid());
-	FILE *file = fopen(path, "re");
-	while (file != NULL && fscanf(file, "%d", &pid) == 1) {
-		struct process process;
-		if (process_read(&process, pid) != 0 || process.group != group || process.exited) {
-			continue;
+	for (size_t i = 0; i < record->count; i++) {
+		const struct descendant *one = &record->list[i];
+		if (one->role == ROLE_MEMBER && !one->process.exited && filter(one) &&
+		    count++ < NAMED_MAX) {
+			char name[64];
+			out_escape_string(name, sizeof name, one->process.name);
+			used += (size_t)snprintf(names->text + used, sizeof names->text - used,
+						 "%s%s (%d)", used > 0 ? ", " : "", name,
+						 (int)one->process.pid);
 		}
-		if (count++ < NAMED_MAX) {
-			out_escape_string(name, sizeof name, process.name);
-			used += (size_t)snprintf(list + used, sizeof list - used, "%s%s (%d)",
-						 used > 0 ? ", " : "", name, pid);
-		}
-	}
-	if (file != NULL) {
-		fclose(file);
 	}
 	if (count > NAMED_MAX) {
-		snprintf(list + used, sizeof list - used, " and %u more", count - NAMED_MAX);
+		snprintf(names->text + used, sizeof names->text - used, " and %u more",
+			 count - NAMED_MAX);
 	}
-	if (count > 0) {
+	return count > 0;
+}
+
+/* A full pipe or a paused terminal must not keep the job from being stopped. */
+static bool can_print(void)
+{
+	struct pollfd stream = {.fd = STDERR_FILENO, .events = POLLOUT};
+	return poll(&stream, 1, 0) == 1 && stream.revents == POLLOUT;
+}
+
+static bool gets_term(const struct descendant *member)
+{
+	return !member->had_term;
+}
+
+void orphans_report(const char *lock_name, struct job *job)
+{
+	struct names names;
+	if (members_scan(job) && name_members(&names, job, gets_term) && can_print()) {
 		out_note(lock_name,
 			 "the command has exited; terminating the processes that it left running: "
 			 "%s. To keep a process running without the lock, start it with 'setsid' "
 			 "or as a service",
-			 list);
+			 names.text);
+	}
+}
+
+static bool gets_kill(const struct descendant *member)
+{
+	return !members_is_guardian(&member->process) && !process_is_forbidden(member->process.pid);
+}
+
+void orphans_report_killed(const char *lock_name, const struct job *job, const char *reason)
+{
+	struct names names;
+	bool hidden = job_record(job)->count == 0 && !job->group_gone;
+	if (hidden) {
+		snprintf(names.text, sizeof names.text, "process group %d", (int)job->group);
+	}
+	if ((hidden || name_members(&names, job, gets_kill)) && can_print()) {
+		out_error(lock_name, "sent KILL to %s, because %s", names.text, reason);
 	}
 }
 

@@ -177,6 +177,7 @@ def test_what_the_command_leaves_behind_ends_before_the_lock(nodes):
         assert count(nodes, "left") >= 3 or not lives(pid)
     assert tool.wait().code == 6
     assert count(nodes, "left") == 0
+    assert f"sent KILL to sleep ({pid})" in tool.err
 
 
 def test_a_polite_leftover_gets_term(nodes):

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import signal
 
 import pytest
@@ -41,6 +42,14 @@ class Tree:
         assert self.tool.wait().code == code
         assert not any(map(lives, self.members))
         assert all(map(is_undisturbed, self.daemons))
+        # The command itself may have exited after TERM.
+        assert set(self.members[1:]) <= until(lambda: named_as_killed(self.tool))
+        assert named_as_killed(self.tool).isdisjoint(self.daemons)
+
+
+def named_as_killed(tool):
+    lists = "".join(re.findall(r"sent KILL to (.*), because", tool.err))
+    return {int(pid) for pid in re.findall(r"\((\d+)\)", lists)}
 
 
 def is_undisturbed(pid):
@@ -143,11 +152,40 @@ def test_an_orphan_that_is_forked_after_term_is_stopped(nodes):
     assert tool.wait().code == 0 and not lives(late)
 
 
+def test_a_wrapped_process_that_a_cleanup_leaves_behind_is_stopped(nodes):
+    cleanup = "setsid -fw ./stubborn late & until [ -s late ]; do sleep 0.02; done"
+    tool = run_job(f"trap '{cleanup}; exit' TERM; echo; {IDLE}")
+    until(lambda: tool.out)
+    tool.end()
+    late = int(read("late"))
+    assert not lives(late) and named_as_killed(tool) == {late}
+
+
+@pytest.mark.parametrize("option", ["", "--json", "--quiet"])
+def test_a_program_that_outlives_its_shell_is_named_with_a_remedy(nodes, option):
+    tool = run_job("./stubborn work; true", f"--kill-after 50ms {option}")
+    work = await_process("work")
+    assert tool.end().code == 143
+    if option == "--quiet":
+        assert tool.err == ""
+    else:
+        assert named_as_killed(tool) == {work}
+        assert re.search("--kill-after.*'exec'", tool.err.splitlines()[0])
+
+
+def test_a_full_standard_error_does_not_keep_leftovers_running(nodes):
+    os.mkfifo("pipe")
+    script = "trap '' TERM; timeout --foreground -s KILL 60 yes >&2 & exit 3"
+    tool = shell('exec "$REDLOCK_TOOL" run --kill-after 50ms -c "$0" job 2<>pipe', script)
+    assert tool.wait().code == 3
+
+
 @pytest.mark.parametrize("trick", ["exit-main-thread", "keep-forking", "odd-name"])
 def test_an_elusive_process_is_stopped(nodes, trick):
     tool = run_job(f'setsid "$ELUSIVE_JOB" {trick} 3>held & wait')
     until(lambda: tool.out)
-    assert (tool.end().code, tool.err) == (143, "")
+    assert tool.end().code == 143
+    assert all(re.search("sent KILL|left running", line) for line in tool.err.splitlines())
     assert Program("flock", "-n", "held", "true").wait().code == 0
 
 
@@ -180,6 +218,29 @@ def test_processes_that_redlock_inherits_from_a_shell_are_left_alone(nodes, vict
     assert not lives(work) and all(map(is_undisturbed, others))
 
 
+SLOW_DAEMON = "(sleep 0.1; exec setsid ./stubborn daemon) &"
+# Its launcher waits in the job until the daemon is ready in a new session.
+AWAITED_DAEMON = "setsid -fw sh -c './stubborn daemon & sleep 0.2'"
+
+
+@pytest.mark.parametrize(
+    "number, command, cleanup",
+    [
+        (signal.SIGTERM, "exec ./backup", SLOW_DAEMON),
+        (signal.SIGHUP, "exec ./backup", SLOW_DAEMON),
+        (signal.SIGTERM, "exec ./backup", f"{SLOW_DAEMON} kill -KILL $$"),
+        (signal.SIGTERM, "./backup; true", SLOW_DAEMON),
+        (signal.SIGTERM, "./backup; true", AWAITED_DAEMON),
+    ],
+)
+def test_a_daemon_that_a_cleanup_starts_keeps_running(nodes, number, command, cleanup):
+    write_script("backup", f"clean() {{ {cleanup}\nexit; }}; trap clean TERM HUP; echo; {IDLE}")
+    tool = run_job(command, "")
+    until(lambda: tool.out)
+    assert "redlock" not in tool.end(number).err
+    assert is_undisturbed(await_process("daemon"))
+
+
 def test_a_normal_exit_leaves_other_process_groups_running(nodes):
     tool = run_job(f"timeout 1h ./stubborn group & setsid ./stubborn session & {IDLE}")
     others = [await_process("group"), await_process("session")]
@@ -210,3 +271,4 @@ def test_without_proc_the_process_group_is_stopped(nodes, monkeypatch):
     tool = Program(*without_proc, "run", "--kill-after=50ms", "-c", "./stubborn work & wait", "job")
     work = await_process("work")
     assert tool.end().code == 143 and not lives(work)
+    assert "sent KILL to process group" in tool.err
