@@ -61,6 +61,7 @@ struct run_args {
 	uint64_t once_ms; /* 0: not given. */
 	bool kill_after_set;
 	uint32_t kill_after_ms;
+	bool single_child;
 	bool fence;
 	const char *also[REDLOCK_RESOURCES_MAX - 1]; /* Names to lock together with NAME. */
 	unsigned also_count;

@@ -58,7 +58,7 @@ int session_lock(struct session *session, const struct args *args,
 
 /* ---- Signals as events of the loop: signals.c ------------------------------------------------ */
 
-#define SIGNALS_MAX 9
+#define SIGNALS_MAX 10
 
 typedef void (*signals_cb)(int signum, void *data);
 

@@ -75,8 +75,8 @@ _redlock_options()
 	run)
 		echo --json -v --verbose -q --quiet -h --help -V --version --node --nodes-file \
 			--no-restart-guard -n --no-wait -w --wait --quorum-wait -E --conflict-exit-code \
-			--quiet-if-held --min-hold --once --kill-after --fence --permits --also \
-			--shared --stats -c --command --key-format --tls-ca --tls-cert --tls-key \
+			--quiet-if-held --min-hold --once --kill-after --single-child --fence --permits \
+			--also --shared --stats -c --command --key-format --tls-ca --tls-cert --tls-key \
 			--credentials-file --max-ttl --ttl --node-timeout --node-may-change \
 			--unseen-failovers --mismatch
 		;;

@@ -59,6 +59,7 @@ complete -c redlock -n '__fish_seen_subcommand_from run lock' -l quiet-if-held -
 complete -c redlock -n '__fish_seen_subcommand_from run' -l min-hold -x -d 'hold the lock for at least this long'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l once -x -d 'run the command on only one machine, and hold the lock this long'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l kill-after -x -d 'time between TERM and KILL when the lock is lost'
+complete -c redlock -n '__fish_seen_subcommand_from run' -l single-child -d 'forward signals to the command alone'
 complete -c redlock -n '__fish_seen_subcommand_from run' -l fence -d 'get a fencing token'
 complete -c redlock -n '__fish_seen_subcommand_from status' -l watch -d 'repeat every second'
 complete -c redlock -n '__fish_seen_subcommand_from run status' -l permits -x -d 'number of permits in the semaphore'

@@ -157,31 +157,51 @@ static bool has_exited(const struct guardian *guardian)
 		info.si_pid != 0);
 }
 
+static void signal_command(const struct guardian *guardian, int signum)
+{
+	if (!guardian->command->single_child) {
+		job_signal_group(&guardian->job, signum);
+	} else if (!guardian->leader_gone) {
+		kill(guardian->job.group, signum);
+	}
+}
+
 static void ask_to_exit(struct guardian *guardian, int signum)
 {
+	/* A server may take HUP or QUIT as a request, for example to reload, and keep running. */
+	bool must_exit = signum == SIGINT || signum == SIGTERM;
 	guardian->by_signal = guardian->by_signal || !has_exited(guardian);
 	widen_job(guardian);
-	if (signum == SIGHUP || signum == SIGQUIT) {
-		/* A server may take these as a request, for example to reload, that is not meant
-		 * for its workers. Those are stopped if COMMAND exits. */
+	if (must_exit && !guardian->command->single_child) {
+		job_signal(&guardian->job, signum);
+	} else {
+		/* The rest of the job is stopped if COMMAND exits. */
 		job_claim(&guardian->job);
-		job_signal_group(&guardian->job, signum);
+		signal_command(guardian, signum);
+	}
+	if (!must_exit) {
 		return;
 	}
-	job_signal(&guardian->job, signum);
 	job_continue(&guardian->job);
 	if (!has_exited(guardian) && process_is_forbidden(guardian->job.group)) {
 		/* The signal did not reach COMMAND, so waiting for its exit could take forever. */
+		job_term_rest(&guardian->job);
 		begin_grace(guardian, clock_ms());
 	}
 }
 
 static void pass_on(struct guardian *guardian, int signum)
 {
-	if (signum == SIGTSTP || signum == SIGUSR1 || signum == SIGUSR2) {
-		guardian->stop_asked = guardian->stop_asked || signum == SIGTSTP;
+	if (guardian->job.group == 0) {
+		return;
+	}
+	if (signum == SIGTSTP) {
+		/* Even with --single-child, because a suspended tool does not renew the lease. */
+		guardian->stop_asked = true;
 		job_signal_group(&guardian->job, signum);
-	} else if (guardian->job.group > 0) {
+	} else if (signum == SIGUSR1 || signum == SIGUSR2 || signum == SIGWINCH) {
+		signal_command(guardian, signum);
+	} else {
 		ask_to_exit(guardian, signum);
 	}
 }

@@ -43,6 +43,7 @@ struct command {
 	const char *lock_name;
 	uint32_t ttl_ms;
 	uint32_t grace_ms; /* From TERM to KILL. */
+	bool single_child; /* Forward signals to COMMAND alone. */
 	int terminal;	   /* The controlling terminal, or -1. */
 	pid_t tool;
 	pid_t tool_group; /* Process group of the tool. */

@@ -114,6 +114,7 @@ static void choose_command(struct run *run)
 	command->lock_name = run->name;
 	command->ttl_ms = args->client.ttl_ms;
 	command->grace_ms = run->deadlines.grace_ms;
+	command->single_child = args->run.single_child;
 	command->terminal = terminal_open();
 	command->tool = getpid();
 	command->tool_group = getpgrp();
@@ -319,8 +320,8 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 
 /* ---- Signals --------------------------------------------------------------------------------- */
 
-static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT, SIGUSR1,
-				      SIGUSR2, SIGTSTP, SIGCONT, SIGCHLD, 0};
+static const int watched_signals[] = {SIGINT,  SIGTERM, SIGHUP,	 SIGQUIT,  SIGUSR1, SIGUSR2,
+				      SIGTSTP, SIGCONT, SIGCHLD, SIGWINCH, 0};
 
 static void pass_on(struct run *run, int signum)
 {
@@ -373,6 +374,11 @@ static void on_signal(int signum, void *data)
 		resume(run);
 	} else if (signum == SIGCHLD) {
 		control_reap(&run->control);
+	} else if (signum == SIGWINCH) {
+		/* Resizing a terminal must not cancel a wait, or count as an interruption. */
+		if (run->command.single_child && run->started && !run->over) {
+			control_signal(&run->control, signum);
+		}
 	} else {
 		pass_on(run, signum);
 	}

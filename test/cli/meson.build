@@ -27,7 +27,8 @@ if have_cli and pytest.found()
       'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
       'sentinel_and_shards', 'stopping', 'wrappers', 'survivors', 'switch',
       'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
-      'run_without_command', 'status', 'status_output', 'two_lists', 'recipes', 'three_voters']
+      'run_without_command', 'status', 'status_output', 'two_lists', 'recipes', 'three_voters',
+      'single_child']
     test('cli ' + theme, pytest,
       args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
       env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),

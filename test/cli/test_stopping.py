@@ -30,8 +30,9 @@ class Tree:
         exec sleep 60
     """
 
-    def __init__(self, ttl="60s"):
-        self.tool = run_job(self.SCRIPT, f"--ttl {ttl} --kill-after 50ms --node-timeout 1s")
+    def __init__(self, ttl="60s", option=""):
+        options = f"--ttl {ttl} --kill-after 50ms --node-timeout 1s {option}"
+        self.tool = run_job(self.SCRIPT, options)
         self.members = [await_process(name) for name in ("command", "orphan", "group", "session")]
         self.daemons = [await_process(name) for name in ("daemon", "daemon-child")]
 
@@ -68,6 +69,12 @@ def test_a_signal_stops_all_descendants_except_daemons(nodes, number):
     tree = Tree()
     kill(tree.tool.pid, number)
     tree.expect_stopped(128 + number)
+
+
+def test_term_for_a_single_child_stops_all_descendants_except_daemons(nodes):
+    tree = Tree(option="--single-child")
+    kill(tree.tool.pid, signal.SIGTERM)
+    tree.expect_stopped(143)
 
 
 def test_an_outage_stops_all_descendants_except_daemons(nodes):
