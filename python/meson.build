@@ -45,6 +45,7 @@ framework_tests = {
 	'gunicorn, gthread': ['24420', 'test_gunicorn.Gthread', 'gunicorn'],
 	'gunicorn, gevent': ['24440', 'test_gunicorn.Gevent', 'gunicorn', 'gevent'],
 	'gunicorn, eventlet': ['24460', 'test_gunicorn.Eventlet', 'gunicorn', 'eventlet'],
+	'gunicorn, as a service': ['24430', 'test_service_recipe', 'gunicorn'],
 	'uwsgi': ['24410', 'test_uwsgi'],
 	'celery, prefork': ['24480', 'test_celery.Prefork', 'celery', 'redis'],
 	'celery, gevent': ['24500', 'test_celery.Gevent', 'celery', 'redis', 'gevent'],

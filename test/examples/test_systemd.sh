@@ -63,9 +63,11 @@ cat >/usr/local/bin/billing <<'END'
 #!/bin/sh
 exec 9>>/run/running
 flock -n 9 || echo "$XDG_RUNTIME_DIR" >>/run/two
+sleep 1000 &
+trap 'echo $! >/run/reloaded' HUP
 basename "$XDG_RUNTIME_DIR" >/run/active.new
 mv /run/active.new /run/active
-exec sleep 1000
+while kill -0 $!; do wait; done
 END
 chmod +x /usr/local/bin/billing
 cp "$(dirname "$0")/../../examples/billing.service" /run/units
@@ -81,6 +83,10 @@ on first systemctl --user start billing
 on second systemctl --user start billing
 await_other ""
 claim "one machine runs the program" -n "$active"
+
+on "$active" systemctl --user reload billing
+timeout 30 sh -c 'until [ -s /run/reloaded ]; do sleep 0.1; done'
+claim "a reload reaches the program, and spares its worker" -e "/proc/$(cat /run/reloaded || echo none)/cwd"
 
 before=$active
 on "$before" systemctl --user kill --kill-who=all --signal=KILL billing
