@@ -195,12 +195,11 @@ void sim_fail(const char *format, ...)
 
 void sim_new(unsigned nodes, uint64_t seed)
 {
+	/* Under ASan, allocating this much costs more than running a short scene. */
+	static struct sim world;
 	unsigned i;
 
-	sim = malloc(sizeof *sim);
-	if (sim == NULL) {
-		abort();
-	}
+	sim = &world;
 	memset(sim, 0, offsetof(struct sim, servers) + SIM_NODES_MAX * sizeof sim->servers[0]);
 	sim->trace = getenv("SIM_TRACE") != NULL;
 	sim->now_us = sim->million_us = SIM_START_US;
@@ -291,6 +290,6 @@ void sim_end(void)
 		free(client);
 	}
 	free(sim->events);
-	free(sim);
+	memset(sim, 0, offsetof(struct sim, servers)); /* Its pointers would hide leaks. */
 	sim = NULL;
 }
