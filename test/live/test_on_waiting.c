@@ -175,17 +175,23 @@ static void rig_3_hung(void)
 	server_stop(&rig.servers.at[1]);
 }
 
-RIG_TESTS(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung, 0, 2)
+RIG_TESTS(a_waiter_hears_of_nodes_that_hang_when_their_time_is_up, rig_3_hung, 0, 3)
 {
 	struct waiter waiter;
 
 	start_hearing(&waiter, rig.client);
-	if (_i == 1) { /* The loop is busy when the nodes time out. */
+	/* The loop is busy when the nodes time out, and again when their new connections do. */
+	for (int stalls = 0; stalls < _i; stalls++) {
 		loop_run_ms(&rig.loop, 100);
 		uv_sleep(rig.options.node_timeout_ms);
 	}
 	hear_again();
-	expect_to_hear("", REDLOCK_VOTE_TIMED_OUT);
+	/* The report may be about a later round, which found the silent connection closed. */
+	if (heard.nodes[0].vote == REDLOCK_VOTE_UNREACHABLE) {
+		expect_to_hear("no answer; connecting again", REDLOCK_VOTE_UNREACHABLE);
+	} else {
+		expect_to_hear("no answer in time", REDLOCK_VOTE_TIMED_OUT);
+	}
 	rig_go_on(2);
 	expect_won(&waiter);
 	finish(&waiter);
