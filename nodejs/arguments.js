@@ -3,12 +3,13 @@
 //
 // Each function returns plain copies, which can be sent to a worker thread, and which have no undefined members.
 
-const { isProxy, isUint8Array } = require('./builtins.js').util.types; // Of any context.
+const { isGeneratorFunction, isGeneratorObject, isProxy, isUint8Array } = require('./builtins.js').util.types; // Of any context.
 const { optionNames } = require('./client.js');
 const { RedlockError, warn } = require('./errors.js');
 const { URL_FORM, classOf, isForeignOption, isRedisClient, typeOf, unknownOption } = require('./hints.js');
 const { isSignal } = require('./signals.js');
 
+const GENERATOR = 'a generator would run after the lock is released: iterate over it inside the function that you pass to using()';
 const DURATIONS = new Set([
   'atRisk', 'connectTimeout', 'maxHold', 'maxTtl', 'nodeTimeout', 'quorumWait', 'reconnectMax', 'reconnectMin', 'retryMax', 'retryMin',
   'timeout', 'ttl', 'wait',
@@ -127,11 +128,16 @@ function lockOptions(given, lock) {
 function usingArguments(given, work, lock) {
   if (typeof given === 'function' && work === undefined) [given, work] = [undefined, given];
   if (typeof work !== 'function') refuse(`expected a function to run under the lock, got ${typeOf(work)}`, lock);
+  if (isGeneratorFunction(work)) refuse(GENERATOR, lock);
   const { keep = false, ...options } = lockOptions(given, lock);
   if (typeof keep !== 'boolean') expected('option keep', 'true or false', keep, lock);
   // Else this would come out when the work is done, and the lock would stay held.
   if (keep && (options.shared || options.permits)) refuse('option keep: cannot be combined with shared or permits', lock);
   return { options: { renew: true, ...options }, keep, work };
+}
+
+function checkResult(result, lock) {
+  if (isGeneratorObject(result)) refuse(GENERATOR, lock);
 }
 
 // ---- Clients ----
@@ -194,4 +200,4 @@ function changeArguments(...all) {
   return { servers, signal, timeout };
 }
 
-module.exports = { changeArguments, checkLabel, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments };
+module.exports = { changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments };

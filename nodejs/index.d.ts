@@ -454,6 +454,9 @@ export class Redlock {
    * call rejects with the signal's reason, even if `work` returns normally. It also rejects if the
    * release finds that the lock was lost. In both cases, an error thrown by `work` becomes the
    * `cause` of the `RedlockError`. Otherwise, the call settles with the result or error of `work`.
+   *
+   * `work` is not called if the signal has already fired. If `work` is a generator function or
+   * returns a generator, which would run after the release, the call rejects with `EINVAL`.
    * @param names A name, or an array of up to 16 names, which are locked either all together or not
    * at all.
    */

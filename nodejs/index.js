@@ -1,7 +1,9 @@
 'use strict';
 // A lock over independent Redis or Valkey servers: index.d.ts describes it.
 
-const { changeArguments, checkLabel, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments } = require('./arguments.js');
+const {
+  changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments,
+} = require('./arguments.js');
 const local = require('./client.js');
 const { RedlockError, errorOf, warn, withCause } = require('./errors.js');
 const { clearTimeout, setImmediate, setTimeout } = require('./clock.js');
@@ -130,7 +132,9 @@ class Redlock {
     let result;
     holding.beginWork();
     try {
+      throwIfAborted(lock.signal); // Other code may have blocked the event loop since the grant.
       result = await work(lock.signal, lock);
+      checkResult(result, lock.name);
     } catch (error) {
       const alarm = holding.interruption();
       const loss = await end().catch((why) => LOSSES.includes(why.code) ? why : undefined);
@@ -213,6 +217,7 @@ class Redlock {
       case 'warning': warn(why.text); return;
       case 'closed': this.#closed?.resolve?.(); return;
       case 'broken': this.#break(why); return;
+      case 'exiting': this.#holdings.forEach((holding) => holding.abortWork()); return;
       case 'changed':
       case 'drained':
       case 'peeked':

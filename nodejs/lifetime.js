@@ -17,8 +17,9 @@ const FOR_EVER_MS = 2 ** 31 - 1;
 const open = new Set();
 const dropped = new FinalizationRegistry((client) => client.close());
 
-// A program that ends releases its locks.
+// A program that ends releases its locks, after it has aborted the work that runs under them.
 function closeAll() {
+  for (const client of open) client.report(undefined, 'exiting');
   for (const client of open) client.closeNow();
 }
 

@@ -102,6 +102,14 @@ class Holding {
 
   beginWork() { this.#work = { alarm: undefined }; }
 
+  /**
+   * The process exits, but the work of using() may have started others. For a lock from acquire(), an exit is an ordinary way to
+   * release it, which the program must not mistake for a loss.
+   */
+  abortWork() {
+    if (this.#work && !this.#isOver) this.#fire(new RedlockError('ECLOSED', 'the process is exiting', this.name));
+  }
+
   /** Why the signal has fired while the work relied on the lock; undefined if it has not. */
   interruption() {
     if (this.#isDone || this.#pending.left) return this.#work.alarm;

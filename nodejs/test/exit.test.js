@@ -36,6 +36,7 @@ describe('locks are released at once', { concurrency: true }, () => {
     'lock.release(); process.exit()': 0,
     'lock.release().then(process.exit)': 0,
     'client.using("other", () => process.exit())': 0,
+    'lock.signal.onabort = () => process.exit(1); process.exit()': 0,
     'process.on("exit", () => lock.release()); process.exit()': 0,
   };
   for (const [i, [end, status]] of Object.entries(ends).entries()) {
