@@ -2,9 +2,9 @@
 
 conformance_topics = [
   'acquire', 'addresses', 'arguments', 'at_risk', 'credentials', 'danger', 'errors', 'exit',
-  'groups', 'handover', 'hostile_servers', 'leases', 'lifetime', 'mistakes', 'next_waiter',
-  'node_errors', 'once', 'options', 'outage', 'reasons', 'resets', 'secrets', 'service',
-  'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
+  'groups', 'handover', 'hostile_servers', 'leader', 'leases', 'lifetime', 'mistakes',
+  'next_waiter', 'node_errors', 'once', 'options', 'outage', 'reasons', 'resets', 'secrets',
+  'service', 'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
 ]
 
 # The driver for C also plays the other program in scenarios of all languages.
