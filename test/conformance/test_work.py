@@ -6,7 +6,7 @@ Interrupted work is a failure, and no error hides another one.
 import pytest
 
 from processes import until
-from program import Failure, fails
+from program import Client, Failure, fails
 from releases import await_release
 from servers import count, renewed
 
@@ -61,6 +61,21 @@ def test_interrupted_work_fails_though_it_returns_normally(client, servers):
 def test_interrupted_work_fails_though_it_gives_up_the_lock_afterwards(client, servers, how):
     with fails(*INTERRUPTED):
         interrupted_work(client, servers).finish(how)
+
+
+def test_work_is_interrupted_when_its_lease_runs_out_on_healthy_servers(client: Client) -> None:
+    work = client.run("job", ttl=60000, max_hold=1500)
+    work.event("interrupted")
+    with fails(*INTERRUPTED):
+        work.finish("return")
+
+
+def test_work_is_interrupted_when_its_client_is_closed(client: Client) -> None:
+    work = client.run("job", ttl=60000)
+    client.close()
+    work.event("interrupted")
+    with fails("ECLOSED", *INTERRUPTED):
+        work.finish("return")
 
 
 @only_with_a_signal
