@@ -24,8 +24,9 @@ export type RedlockErrorCode =
    */
   | 'EHELD'
   /**
-   * Another client still held the lock when `wait` ran out. Handle it like `EHELD`. `setNodes()`
-   * also uses this code when its `timeout` runs out.
+   * Another client still held the lock when `wait` ran out. Handle it like `EHELD`, except with
+   * `unlessHeld`, where it means that no holder was confirmed and the job may run nowhere.
+   * `setNodes()` also uses this code when its `timeout` runs out.
    */
   | 'ETIMEDOUT'
   /**
@@ -315,7 +316,8 @@ export interface LockOptions {
    */
   token?: string | Uint8Array;
   /**
-   * Stops waiting, with `EHELD`, as soon as another client is known to hold the lock. Default
+   * Stops waiting, with `EHELD`, as soon as another client is known to hold the lock. Confirming
+   * that takes about `nodeTimeout`, even if `wait` is 0. Skip the work only for `EHELD`. Default
    * false.
    */
   unlessHeld?: boolean;

@@ -144,7 +144,7 @@ class lockable
 
 		if (status != 0)
 			rethrow();
-		if (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT)
+		if (status == REDLOCK_EHELD || (status == REDLOCK_ETIMEDOUT && !unless_held_))
 			return false;
 		if (status != 0)
 			throw error(why);
@@ -160,6 +160,7 @@ class lockable
 	redlock_mutex *handle_ = nullptr;
 	std::shared_ptr<listener> functions_{};
 	bool has_token_ = false; // Whether the token option is set.
+	bool unless_held_ = false;
 };
 
 // A lock that is released by its destructor, with an interface like that of std::unique_lock. It
@@ -185,6 +186,7 @@ class unique_lock : public lockable
 		asked.error = &why;
 		functions_ = listener::of<redlock_lock>(asked);
 		has_token_ = asked.token != nullptr;
+		unless_held_ = asked.unless_held;
 		if (redlock_mutex_new_all(&handle_, nodes.native_handle(), all.data(), all.size(),
 					  &asked) != 0)
 			throw error(why);
@@ -274,6 +276,7 @@ class unique_lock : public lockable
 		std::swap(handle_, other.handle_);
 		functions_.swap(other.functions_);
 		std::swap(has_token_, other.has_token_);
+		std::swap(unless_held_, other.unless_held_);
 	}
 
 	// Renews the lease for its full TTL.

@@ -7,7 +7,8 @@
 // try_lock(), try_lock_for() and try_lock_until() return false if another owner holds the lock. The
 // corresponding constructors then create a lock that converts to false, and so does the constructor
 // without a time limit if the option unless_held is set. Other failures throw redlock::error.
-// lock(), which the standard guards call, either acquires the lock or throws.
+// lock(), which the standard guards call, either acquires the lock or throws. With unless_held,
+// false means that the other owner is confirmed, so a wait that merely times out throws too.
 //
 // The following program waits up to five seconds for the lock "jobs:44". It takes the URLs of the
 // nodes as arguments.

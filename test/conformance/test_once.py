@@ -12,11 +12,45 @@ ONCE = {"ttl": 60000, "unless_held": True, "keep": True}
 only_with_work = pytest.mark.skip_in(c="C has no function that runs work under a lock")
 
 
-def test_unless_held_ends_the_wait_once_another_client_has_the_lock(connect, rival):
+@pytest.mark.parametrize("wait", [{}, {"wait": 0}, {"wait": 20000}], ids=str)
+def test_unless_held_ends_the_wait_once_another_client_has_the_lock(connect, rival, wait):
     lock = rival.acquire("job", ttl=60000)
     with fails("EHELD"):
-        connect(node_timeout=2000).acquire("job", unless_held=True)
+        connect(node_timeout=2000).acquire("job", unless_held=True, **wait)
     assert lock.held
+
+
+def expect_no_skip(take: Callable[..., object], wait: int) -> None:
+    with fails("ETIMEDOUT", "ENOQUORUM") as caught:
+        take("job", unless_held=True, wait=wait)
+    assert "EHELD" not in caught.value.codes
+
+
+@pytest.mark.parametrize("verb, wait", [("acquire", 0), ("acquire", 1200), ("run", 300)])
+def test_a_split_vote_is_not_mistaken_for_a_job_that_runs_elsewhere(
+    connect: Callable[..., Client], servers: list[Server], verb: str, wait: int
+) -> None:
+    for server, owner in zip(servers, ["one", "another"]):
+        server.ask("SET", "job", owner, "PX", 60000)
+    expect_no_skip(getattr(connect(node_timeout=500), verb), wait)
+
+
+def test_a_wait_that_ends_before_the_holder_is_confirmed_is_an_error(
+    connect: Callable[..., Client], rival: Client
+) -> None:
+    rival.acquire("job", ttl=60000)
+    expect_no_skip(connect(node_timeout=20000).acquire, 300)
+
+
+@pytest.mark.parametrize("wait", [0, 300])
+def test_a_waiter_of_the_same_client_is_not_mistaken_for_a_holder(
+    connect: Callable[..., Client], rival: Client, wait: int
+) -> None:
+    rival.acquire("job", ttl=60000, shared=True)
+    client = connect(node_timeout=500)
+    client.start_acquire("job")
+    until(lambda: "redlock_locks_waiting 1" in client.metrics())
+    expect_no_skip(client.acquire, wait)
 
 
 @only_with_work

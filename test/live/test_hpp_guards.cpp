@@ -180,6 +180,29 @@ START_TEST(no_guard_is_entered_when_unless_held_gives_up)
 }
 END_TEST
 
+START_TEST(unless_held_gives_up_silently_only_for_a_confirmed_holder)
+{
+	const std::chrono::milliseconds wait(_i * 300);
+	redlock::client nodes = opened();
+	redlock::lock_options options;
+	redlock::unique_lock job;
+
+	options.unless_held = true;
+	job = redlock::unique_lock(nodes, resource, std::defer_lock, options);
+	// A reader keeps the lock out, but is not the job's holder.
+	options.unless_held = false;
+	options.shared = options.auto_renew = true;
+	redlock::client other = opened();
+	redlock::unique_lock reader(other, resource, options);
+	try {
+		job.try_lock_for(wait);
+		ck_abort_msg("the job was skipped, although it runs nowhere");
+	} catch (const redlock::error &why) {
+		ck_assert(why.status() == REDLOCK_ETIMEDOUT || why.status() == REDLOCK_ENOQUORUM);
+	}
+}
+END_TEST
+
 int main()
 {
 	Suite *suite = suite_create("guards");
@@ -194,5 +217,6 @@ int main()
 	tcase_add_test(tcase, names_may_be_string_views);
 	tcase_add_test(tcase, unlock_itself_says_that_most_nodes_hang);
 	tcase_add_test(tcase, no_guard_is_entered_when_unless_held_gives_up);
+	tcase_add_loop_test(tcase, unless_held_gives_up_silently_only_for_a_confirmed_holder, 0, 2);
 	return rig_run(suite);
 }

@@ -63,6 +63,8 @@ def describe(error):
     codes = [STATUSES[-each.status] for each in chain if isinstance(each, redlock.Error)]
     if isinstance(error, asyncio.CancelledError):
         codes.append("ECANCELED")
+    elif isinstance(error, redlock.Held):  # Programs test the class, whatever the status.
+        codes.append("EHELD")
     elif isinstance(error, (TypeError, ValueError)):
         codes.append("EINVAL")
     trace = "".join(traceback.format_exception(type(error), error, error.__traceback__))
