@@ -21,19 +21,40 @@ static uint64_t lease_until_us(const struct sim_lock *lock)
 	return sim_clock_when(&lock->client->clock, lock->last_until_us);
 }
 
-/* Laws of loss and of one vote: have the servers or their data changed since @since_us? */
-static bool have_servers_changed(uint64_t since_us)
+static bool share_a_list(const struct rlk_lists *a, const struct rlk_lists *b)
 {
-	bool changed = sim->forgot;
+	for (unsigned i = 0; i < RLK_LISTS_MAX; i++) {
+		if (a->nodes[i] != 0 &&
+		    (a->nodes[i] == b->nodes[0] || a->nodes[i] == b->nodes[1])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_deposed(const struct sim_server *server)
+{
+	return server->group != NULL && !server->replica &&
+	       server->group->views[server->slot].host != server->host;
+}
+
+/* Law of records: may a client be using servers that have lost the record, or never had it? */
+static bool may_lack_record(const struct sim_lock *lock)
+{
+	uint64_t since_us = lock->asked_us[RLK_ACQUIRED];
+	bool may = sim->forgot || lock->client->moved_us >= since_us;
 
 	for (uint32_t servers = sim->all_servers; servers != 0; servers &= servers - 1) {
-		changed |= sim->servers[__builtin_ctz(servers)].lost_us >= since_us;
+		const struct sim_server *server = &sim->servers[__builtin_ctz(servers)];
+
+		may |= server->lost_us >= since_us || is_deposed(server);
 	}
 	for (const struct sim_client *client = sim->clients; client != NULL;
 	     client = client->next) {
-		changed |= sim_was_astray(client, since_us);
+		may |= sim_was_astray(client, since_us) ||
+		       !share_a_list(&client->lists[0].lists, &lock->basis.lists);
 	}
-	return changed;
+	return may;
 }
 
 /* The servers' clocks may run faster than the client's, by the drift. */
@@ -57,7 +78,7 @@ void sim_judge_cut_short(struct sim_contender *contender)
 	if (lock->status[RLK_LOST] == REDLOCK_ELOST && sim->now_us < until_us) {
 		until_us = sim->now_us;
 	}
-	if (contender->recorded && !have_servers_changed(lock->asked_us[RLK_ACQUIRED])) {
+	if (contender->recorded && !may_lack_record(lock)) {
 		until_us = record_until_us(contender);
 	}
 	if (until_us < contender->protects_until_us) {

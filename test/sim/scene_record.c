@@ -1,6 +1,6 @@
 /* scene_record.c - Alice has finished a job, and her lease becomes a record of it. */
 #include "job.h"
-#include "scene.h"
+#include "scene_group.h"
 
 #define DURATION_MS 600000
 
@@ -121,5 +121,28 @@ TEST(only_a_successful_job_is_remembered_after_its_machine_has_gone)
 		sim_job_start(job, 1, bob, 60000);
 		sim_run(1 * S);
 		ck_assert_int_eq(job->contenders[1].fate, job->fails ? SIM_RUNS : SIM_SKIPS);
+	}
+}
+
+/* The replica has the record and Alice is dead, or it lacks the record and she restores it. */
+TEST(a_job_is_not_repeated_after_a_failover)
+{
+	for (unsigned i = 0; i < 2 * SIM_GROUP_KINDS; i++) {
+		struct sim_job *job;
+
+		scene_group((enum sim_group_kind)(i / 2), 3);
+		job = sim_job_new(JOB, 10000, DURATION_MS, 100 * MS);
+		sim_job_start(job, 0, alice, 60000);
+		sim_run(1 * S);
+		if (i % 2 == 0) {
+			sim_group_replicate(the_group, 0, 1);
+			sim_client_kill(alice);
+		}
+		scene_cut_off(alice, 0, 3, 20 * S);
+		sim_run(20 * S);
+		scene_fail_over(1);
+		sim_job_start(job, 1, bob, 60000);
+		sim_run(2 * TERM_GUARD_US);
+		ck_assert_int_eq(job->contenders[1].fate, SIM_SKIPS);
 	}
 }
