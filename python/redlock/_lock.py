@@ -133,21 +133,11 @@ class BaseLock(Unsent, Viewable):
             check_callbacks(
                 self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting
             )
-        options: Any
-        if permits:
-            options = lib.SemaphoreOptions()
-            lib.semaphore_options_init(lib.by(options), ctypes.sizeof(options))
-            if token is not None or shared or unless_held or keep or len(self._names) != 1:
-                words = (
-                    "permits: cannot be combined with several names, token, shared, unless_held "
-                    "or keep"
-                )
-                raise Error(_errors.EINVAL, words, self.name)
-        else:
-            options = lib.LockOptions.from_buffer_copy(_DEFAULTS)
-            options.shared, options.unless_held = shared, unless_held
-            if shared and keep:
-                raise Error(_errors.EINVAL, "keep: cannot be combined with shared", self.name)
+        if keep and (shared or permits):
+            words = "keep: cannot be combined with shared or permits"
+            raise Error(_errors.EINVAL, words, self.name)
+        options = lib.LockOptions.from_buffer_copy(_DEFAULTS)
+        options.permits, options.shared, options.unless_held = permits, shared, unless_held
         for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
             ms = 0 if seconds is None else option_ms(option, seconds)
             if ms != 0:
@@ -201,8 +191,6 @@ class BaseLock(Unsent, Viewable):
         def make(of: ctypes.c_void_p) -> Any:
             # Here, since threads that share this object come here one after the other.
             self._options.error = ctypes.addressof(why)
-            if self._permits:
-                return lib.mutex_new_permit(at, of, *first, self._permits, options)
             if count == 1:
                 return lib.mutex_new(at, of, *first, options)
             all_names = (lib.Resource * count)(*[lib.Resource(name, len(name)) for name in names])

@@ -70,6 +70,10 @@ class Layout(unittest.TestCase):
         there = self.ask_c([f"REDLOCK_{name}" for name in numbers])
         self.assertEqual(numbers, dict(zip(numbers, there)))
 
+    def test_an_option_that_a_struct_lacks_cannot_be_set(self):
+        for options in _library.Options(), _library.LockOptions():
+            self.assertRaises(AttributeError, setattr, options, "unknown_ms", 1)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
