@@ -8,6 +8,7 @@ python_tests = {
 	'test_callbacks': '24140',
 	'test_sharing': '24160',
 	'test_blocks': '24170',
+	'test_generators': '24190',
 	'test_decorator': '24150',
 	'test_notifications': '24180',
 	'test_notifications_asyncio': '24200',
@@ -52,6 +53,7 @@ framework_tests = {
 	'celery, eventlet': ['24520', 'test_celery.Eventlet', 'celery', 'redis', 'eventlet'],
 	'greenlets': ['24560', 'test_greenlets', 'gevent'],
 	'fastapi': ['24570', 'test_fastapi', 'fastapi'],
+	'starlette': ['24590', 'test_starlette', 'starlette'],
 	'django': ['24540', 'test_django', 'django', 'gunicorn'],
 	'django, middleware': ['24550', 'test_django_middleware', 'django'],
 }

@@ -42,6 +42,7 @@ class _End:
         self.dropped: List[Tuple[ctypes.c_void_p, int]] = []
         self.comes = False  # Before the end of this process, even if it is a child.
         self.spared: Set[Mutex] = set()  # Closing their clients must not release them.
+        self.remains: weakref.WeakValueDictionary[int, _Remains] = weakref.WeakValueDictionary()
 
     def close_unused(self, close: Callable[..., int] = lib.blocking_close_unused) -> None:
         """Close the clients that were dropped and have no lock any more."""
@@ -50,6 +51,11 @@ class _End:
                 handle, number = self.dropped.pop(0)
             except IndexError:  # Another thread looks after them.
                 return
+            # The callbacks of a dropped client can keep its mutexes from ever being freed.
+            for reference in self.remains.valuerefs() if number else ():
+                remains = reference()
+                if remains and remains.callbacks == number and not lib.mutex_held(remains.handle):
+                    remains.detach()
             if close(handle) == _errors.EBUSY:
                 self.dropped.append((handle, number))
             else:
@@ -231,14 +237,36 @@ class OpenClient:
             take_back(self.callbacks)
 
 
+class _Remains:
+    """Detaches a Mutex that was finalized with a lease, once that object is really freed.
+
+    The garbage collector finalizes a suspended generator and its mutex together, in any order, and
+    an event loop closes the generator later still. The generator needs the handle to release its
+    lock. This object is created during that collection, so it is not finalized by it.
+    """
+
+    def __init__(self, handle: ctypes.c_void_p, callbacks: int) -> None:
+        self.handle, self.callbacks = handle, callbacks
+
+    def detach(self, detach: Callable[..., Any] = lib.mutex_detach) -> None:
+        address, self.handle.value = self.handle.value, None  # The Mutex shares the handle.
+        detach(address)  # The library keeps what is held.
+
+    def __del__(self, end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end)) -> None:
+        self.detach()
+        others = end()
+        if others is not None:  # This mutex may have been all that kept its client open.
+            others.close_unused()
+
+
 class Mutex:
     """A mutex of the library: it has one lease at a time, or waits for one."""
 
-    __slots__ = ("client", "handle", "acquired", "ending", "closing")
+    __slots__ = ("client", "handle", "acquired", "ending", "closing", "remains")
 
     def __init__(self, client: OpenClient, handle: ctypes.c_void_p, acquired: bool) -> None:
         self.client = client
-        self.handle: Optional[ctypes.c_void_p] = handle
+        self.handle = handle
         # Whether there is something to release. With a token of the program, that may be the lease
         # of another process.
         self.acquired = acquired
@@ -274,12 +302,17 @@ class Mutex:
         self,
         detach: Callable[..., Any] = lib.mutex_detach,
         end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end),
+        is_late: Callable[[], bool] = sys.is_finalizing,
     ) -> None:
-        detach(self.handle)  # The library keeps what is held.
-        self.handle = None  # A coroutine that is collected with it may still cancel it.
-        others = end() if self.client.handle is None else None
-        if others is not None:  # In a cycle, its client may have been collected first.
-            others.close_unused()
+        others = end()
+        if others is not None and not is_late() and self.held:
+            self.remains = _Remains(self.handle, self.client.callbacks)
+            others.remains[id(self)] = self.remains
+            return
+        detach(self.handle)
+        self.handle.value = None  # A coroutine that is collected with it may still cancel it.
+        if others is not None and self.client.handle is None:
+            others.close_unused()  # In a cycle, its client may have been collected first.
 
     @property
     def held(self) -> bool:

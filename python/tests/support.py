@@ -3,6 +3,8 @@
 import gc
 import importlib.util
 import os
+import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -11,6 +13,12 @@ import time
 URLS = os.environ["REDLOCK_NODES"].split(",")
 # Sockets of this test where nothing listens.
 NOBODY = [f"unix://{os.environ['TEST_DIR']}/nobody{number}" for number in (1, 2, 3)]
+
+
+def recipe(heading):
+    """The first Python block under this heading of the guide."""
+    guide = (pathlib.Path(__file__).parents[2] / "docs/python.md").read_text()
+    return re.search(rf"# {heading}\n.*?```python[^\n]*\n(.*?)```", guide, re.DOTALL)[1]
 
 
 def until(condition, seconds=30):

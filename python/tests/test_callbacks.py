@@ -132,6 +132,12 @@ assert statuses == [-3] * 3, statuses
         del service
         until(lambda: connections() == 0)
 
+        service = Service(server.url)
+        service.lock = service.client.lock("dropped with a lease", wait=20, ttl=1)
+        service.lock.acquire()
+        del service
+        until(lambda: connections() == 0)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -1,15 +1,13 @@
 """The manual's program for a job that only one of several machines is to run."""
 
-import pathlib
 import re
 import signal
 import unittest
 
 import redlock
-from support import NOBODY, URLS, begin, end, play, start_server
+from support import NOBODY, URLS, begin, end, play, recipe, start_server
 
-MANUAL = (pathlib.Path(__file__).parents[2] / "docs/python.md").read_text()
-RECIPE = re.search(r"## Run a job on only one.*?```python\n(.*?)```", MANUAL, re.DOTALL).group(1)
+RECIPE = recipe("Run a job on only one machine")
 JOB = 'print("the job runs here")'
 RAN = "the job runs here\n"
 

@@ -24,7 +24,7 @@ REDLOCK_TOOL=$redlock
 TEST_DIR=$dir
 LAST_INVOICE=$dir/last-invoice
 PYTHONDONTWRITEBYTECODE=1
-PYTHONPATH=$tests/../..:$tests/../../../test/support:$tests
+PYTHONPATH=$tests/../..:$tests/../../../test/support:$tests:$tests/..
 export CELERY_BROKER_URL CELERY_RESULT_BACKEND REDLOCK_LIBRARY REDLOCK_TOOL TEST_DIR LAST_INVOICE
 export PYTHONDONTWRITEBYTECODE PYTHONPATH
 /usr/bin/python3 -m unittest -v "$test"
