@@ -129,7 +129,7 @@ missing_wrappers()
 missing_frameworks()
 {
 	local module
-	for module in gunicorn gevent eventlet celery django fastapi redis trio; do
+	for module in gunicorn gevent eventlet celery django fastapi starlette redis trio; do
 		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
 	done
 	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
