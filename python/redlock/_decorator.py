@@ -12,6 +12,7 @@ from ._hints import WrongCall
 _ASYNC = "an async function needs a client of redlock.asyncio or redlock.trio"
 _PLAIN = "a function that is not async needs a redlock.Client"
 _GENERATOR = "a generator runs after the call has returned, so use a `with` block inside it"
+_COROUTINE = "a returned coroutine would run after the release, so await it in the function"
 _NO_FUNCTION = "expected a function; put @staticmethod, @classmethod or @property above the lock"
 _TOKEN = "calls with the same token would be one owner, so omit the token option"
 
@@ -34,17 +35,19 @@ def decorate(lock: Any, is_awaited: bool, function: Any) -> Any:
 
     async def awaited(*arguments: Any, **keywords: Any) -> Any:
         async with lock._copy():
-            return await function(*arguments, **keywords)
+            return _finished(lock, function, await function(*arguments, **keywords))
 
     return functools.wraps(function)(awaited if is_awaited else locked)
 
 
 def _finished(lock: Any, function: Any, result: object) -> object:
-    """Another decorator, such as contextmanager, can hide the kind of a function until the call."""
+    """Refuse a result whose work is still to be done."""
     if inspect.iscoroutine(result):
         result.close()
-        raise _refusal(lock, _ASYNC)
-    if _is_generator(inspect.unwrap(function)):
+        raise _refusal(lock, _COROUTINE if lock._is_awaited else _ASYNC)
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise _refusal(lock, _GENERATOR)
+    if _is_generator(inspect.unwrap(function)):  # Behind a decorator such as contextmanager.
         if any(hasattr(result, f"__{name}__") for name in ("next", "anext", "enter", "aenter")):
             raise _refusal(lock, _GENERATOR)
     return result

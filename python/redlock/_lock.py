@@ -66,7 +66,7 @@ class BaseLock(Unsent, Viewable):
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
     (`async with` in an event loop), or call acquire() and release(). Entering the block raises Held
     if the wait times out, and leaving it raises Lost if the lease has expired or been lost. As a
-    decorator, as in @client.lock("report"), it runs each call of a function in such a block.
+    decorator, as in @client.lock("report", renew=True), it runs each call in such a block.
 
     Prefer one Lock object per use. However, threads and tasks can share one, unless it has the
     `token` option. Each acquire() call and each `with` block gets its own lease, and a block always
@@ -167,7 +167,8 @@ class BaseLock(Unsent, Viewable):
         """Decorate a function, so that each call runs in a `with` block on a copy of this lock.
 
         Use a redlock.Client for a plain function, and a client of redlock.asyncio or redlock.trio
-        for an async function. Generator functions and the `token` option are refused.
+        for an async function. Pass renew=True unless every call is shorter than the TTL. The
+        `token` option is refused, as is a function that returns a generator.
         """
         mixin = getattr(super(), "__call__", None)  # Such as contextlib.ContextDecorator.
         if mixin is not None:

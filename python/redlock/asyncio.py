@@ -17,7 +17,7 @@ from __future__ import annotations
 
 import asyncio
 import weakref
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Optional, Type, TypeVar
+from typing import TYPE_CHECKING, Any, Awaitable, Callable, Optional, Type, TypeVar
 
 import redlock
 
@@ -141,8 +141,8 @@ class Lock(AwaitedLock):
     _host = Loops()
 
     @for_its_caller
-    async def while_held(self, work: Coroutine[Any, Any, Result]) -> Result:
-        """Await `work` and return its result, or cancel it if the lock is lost.
+    async def while_held(self, work: Awaitable[Result]) -> Result:
+        """Await a coroutine, task or future, or cancel it if the lock is lost. Returns its result.
 
         As soon as the lease expires or is lost, the work is canceled and this method raises Lost,
         even if the work catches the cancellation and returns. The work is not canceled if your
@@ -153,7 +153,11 @@ class Lock(AwaitedLock):
         """
         mutex = self._mine()
         if mutex is None or not mutex.held:
-            work.close()
+            if asyncio.isfuture(work):  # It is already running.
+                work.cancel()
+                await asyncio.gather(work, return_exceptions=True)
+            elif hasattr(work, "close"):
+                work.close()
             raise await self._why_not_held(mutex)
         limit = _Limit(self, mutex)
         with limit, limit.ending.told_to(limit.stop):

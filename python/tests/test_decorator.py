@@ -98,6 +98,12 @@ class Plain(unittest.TestCase):
             self.assertRaisesRegex(TypeError, "generator", lock(disguise(generator)))
         self.assertEqual(lock(functools.wraps(generator)(lambda: list(generator())))(), [None])
 
+    def test_a_returned_generator_is_refused(self):
+        call = self.client.lock("returned")(lambda function: function())
+        for function in generator, async_generator:
+            self.assertRaisesRegex(TypeError, "generator", call, function)
+        self.assertEqual(list(call([1, 2].__iter__)), [1, 2])
+
 
 class Async(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
@@ -121,6 +127,15 @@ class Async(unittest.IsolatedAsyncioTestCase):
         self.assertRaisesRegex(TypeError, "redlock.Client", lock, abs)
         self.assertRaisesRegex(TypeError, "generator", lock, async_generator)
         self.assertEqual(await lock(disguised(asyncio.sleep))(0, "result"), "result")
+
+    async def test_a_returned_generator_or_coroutine_is_refused(self):
+        @self.client.lock("returned later", renew=True)
+        async def call(function):
+            return function()
+
+        for function in generator, async_generator, lambda: asyncio.sleep(0):
+            with self.assertRaisesRegex(TypeError, "a generator|a returned coroutine"):
+                await call(function)
 
 
 if __name__ == "__main__":

@@ -55,6 +55,20 @@ class Lost(unittest.TestCase):
 
         asyncio.run(main())
 
+    def test_while_held_cancels_tasks_and_futures(self):
+        async def main(wrap):
+            async with redlock.asyncio.Client(**self.options) as client:
+                lock = client.lock("job", ttl=1, wait=20)
+                await lock.acquire()
+                for _ in range(2):  # The second time, the lease has already expired.
+                    task = asyncio.create_task(asyncio.sleep(20))
+                    with self.assertRaises(redlock.Lost):
+                        await lock.while_held(wrap(task))
+                    self.assertTrue(task.cancelled())
+
+        for wrap in asyncio.ensure_future, asyncio.gather:
+            asyncio.run(main(wrap))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -40,12 +40,12 @@ async def tasks() -> None:
     print(one)
 
 
-@client.lock("a")
+@client.lock("a", renew=True)
 def double(number: int) -> int:
     return 2 * number
 
 
-@redlock.asyncio.Client().lock("a")
+@redlock.asyncio.Client().lock("a", renew=True)
 async def negate(number: int) -> int:
     return -number
 
