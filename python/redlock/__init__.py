@@ -20,6 +20,7 @@ Errors
                unless_held does this prove that another client got the lock.
     NoQuorum   Too few servers can vote, for example because they are unreachable. Other clients
                may still be able to get the lock. Alert an operator, and run `redlock status`.
+               With unless_held, it is also raised if the wait ends without a confirmed holder.
     Mismatch   Other clients use different servers, a different key_format or a different max_ttl,
                and `mismatch` is "refuse". Give all clients the same settings.
     Lost       The lease expired or was lost before you released or extended it. Stop working,

@@ -254,8 +254,8 @@ class BaseClient(Unsent, Generic[Kind]):
         permits: make the lock a semaphore with this many holders; lock.permit is the index of your
             permit, starting at 0
         unless_held=False: stop waiting and raise Held as soon as another client is known to hold
-            the lock. Limit the wait with quorum_wait rather than wait, because a wait that times
-            out also raises Held, without proving that anyone got the lock.
+            the lock. If the wait ends without a confirmed holder, NoQuorum is raised instead, even
+            by acquire(blocking=False) and acquire(timeout=...).
         quorum_wait=None: maximum time to wait while too few servers can vote. After that, NoQuorum
             is raised even if `wait` has not run out. With None, only `wait` applies.
         keep=False: do not release the lock at the end of the `with` block, but let the lease

@@ -51,7 +51,10 @@ class NotHeld(Lost):
 
 
 class NoQuorum(Error):
-    """Too few servers can vote, for example because they are unreachable or have just started."""
+    """Too few servers can vote, for example because they are unreachable or have just started.
+
+    With unless_held, it can also mean that they neither granted the lock nor confirmed a holder.
+    """
 
 
 class Mismatch(Error):

@@ -351,7 +351,17 @@ class BaseLock(Unsent, Viewable):
             new.in_block = False
             self._uses.got(use, before)
         self._recycle(mutex, use)
-        raise lib.lock_error(operation.status, operation.text, self.name)
+        raise self._refusal(operation.status, operation.text, is_final=True)
+
+    def _refusal(self, status: int, text: bytes, is_final: bool) -> Error:
+        """Why the lock was not acquired, or is still waiting. With unless_held, programs skip their
+        job on Held, so that is reserved for the result with which the library confirms a holder."""
+        error = lib.lock_error(status, text, self.name)
+        is_confirmed = is_final and status == _errors.EHELD
+        if isinstance(error, Held) and self._options.unless_held and not is_confirmed:
+            error = NoQuorum(status, str(error))
+            error.name = self.name
+        return error
 
     def _already_held(self, wait: Optional[float]) -> Error:
         words = "already held by this thread or task"

@@ -59,7 +59,7 @@ class Operation:
         why = lib.Why()
         if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
             return
-        trouble = lib.lock_error(why.status, why.text, lock.name)
+        trouble = lock._refusal(why.status, why.text, is_final=False)
         if on_waiting is not None:
             call(on_waiting, lock, trouble)
         elif why.status != _errors.EHELD:
