@@ -24,6 +24,7 @@ python_tests = {
 	'test_handover': '24040',
 	'test_lost': '24050',
 	'test_once': '24070',
+	'test_leader': '24090',
 	'test_leaks': '24360',
 	'test_gevent_eventlet': '24380',
 	'test_gevent_eventlet_exit': '24600',
