@@ -50,6 +50,10 @@ Process exit
     servers. After SIGKILL, os._exit() or an unhandled SIGTERM, locks remain until their TTL
     expires. To finish the work in progress before exiting, see Client.drain().
 
+    Locks are not released while a thread could still work under them. If a daemon thread is running
+    at exit, the locks of a multiprocessing child, or of a client with on_quorum, credentials or
+    trace, may therefore expire instead.
+
 Logging
     The "redlock" logger warns when a lock has waited for two seconds because of the startup delay,
     or for three seconds because too few servers can vote for another reason. A client logs each of

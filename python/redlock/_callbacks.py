@@ -114,3 +114,4 @@ def _tell_line(_: int, line: bytes, number: int) -> None:
 _trace = lib.Trace(_tell_line)
 _credentials = lib.Credentials(_ask)
 _on_quorum = lib.OnQuorum(_tell_quorum)
+ENTRY_POINTS = _trace, _credentials, _on_quorum

@@ -520,6 +520,8 @@ class BaseLock(Unsent, Viewable):
 
     def _leave(self, use: Optional[Use]) -> None:
         mutex = None if use is None else use.mutex
+        if mutex is not None:
+            mutex.client.refuse_callbacks(self._name)
         status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
             use.left, mutex.acquired = status == 0, False

@@ -13,6 +13,7 @@ adoption whose result was collected while the task that asked for it has not run
 from __future__ import annotations
 
 import atexit
+import contextlib
 import ctypes
 import gc
 import math
@@ -24,8 +25,46 @@ from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
 from . import _anchor, _errors
 from . import _library as lib
-from ._callbacks import Callbacks, is_in, keep, lend, take_back
+from ._callbacks import ENTRY_POINTS, Callbacks, is_in, keep, lend, take_back
 from ._forks import forget_after_fork, notice_fork
+
+
+def _other_threads() -> List[threading.Thread]:
+    """Threads of the program that could still work under a lock when it exits. Python lists a
+    thread that C code has started, such as that of a client, even after it has ended."""
+    ending = threading.main_thread(), threading.current_thread()
+    return [
+        thread
+        for thread in threading.enumerate()
+        if thread not in ending and thread.name != "redlock"
+        and not isinstance(thread, threading._DummyThread)
+    ]  # fmt: skip
+
+
+class _LastClose:
+    """Closes a client, even if Python has ended and has cleared this module.
+
+    From then on, Python stops any thread that calls it, so a client with callbacks may never finish
+    closing. It cannot stay open either, because a still later callback would crash the process. A
+    native thread therefore closes it, and the wait for that thread is limited.
+    """
+
+    def __init__(self) -> None:
+        libc = ctypes.CDLL(None)
+        self.create, self.try_join = libc.pthread_create, getattr(libc, "pthread_tryjoin_np", None)
+        self.close, self.sleep, self.is_late = lib.blocking_close, libc.usleep, sys.is_finalizing
+        self.thread = ctypes.c_void_p()
+        self.thread_at = lib.by(self.thread)
+        self.entry_points = ENTRY_POINTS  # They must outlive the clients.
+
+    def __call__(self, handle: Optional[ctypes.c_void_p], callbacks: int) -> None:
+        if not (handle and callbacks and self.is_late()):
+            self.close(handle)
+        elif self.create(self.thread_at, None, self.close, handle) == 0:
+            for _ in range(100):
+                self.sleep(10_000)
+                if self.try_join is not None and self.try_join(self.thread, None) == 0:
+                    return
 
 
 class _End:
@@ -44,8 +83,14 @@ class _End:
         self.spared: Set[Mutex] = set()  # Closing their clients must not release them.
         self.remains: weakref.WeakValueDictionary[int, _Remains] = weakref.WeakValueDictionary()
 
-    def close_unused(self, close: Callable[..., int] = lib.blocking_close_unused) -> None:
+    def close_unused(
+        self,
+        close: Callable[..., int] = lib.blocking_close_unused,
+        is_late: Callable[[], bool] = sys.is_finalizing,
+    ) -> None:
         """Close the clients that were dropped and have no lock any more."""
+        if is_late():  # __del__() is about to close them.
+            return
         for _ in range(len(self.dropped)):
             try:
                 handle, number = self.dropped.pop(0)
@@ -70,9 +115,29 @@ class _End:
             return
         self.comes = True
         if util.process.parent_process() is not None:
-            util.Finalize(None, self.__del__, exitpriority=-100)  # After those of the program.
+            util.Finalize(None, self.end_child, exitpriority=-100)  # After those of the program.
         else:  # It may be a child that does not know yet: see its start method "forkserver".
             util.register_after_fork(self, _End.come_again)
+
+    def end_child(self) -> None:
+        """Older versions of Python wait for a child's threads only after its finalizers."""
+        if all(thread.daemon for thread in _other_threads()):
+            self.close_if_alone()
+        else:
+            with contextlib.suppress(RuntimeError):  # Without a thread, the leases expire.
+                threading.Thread(target=self.outlast_threads, name="redlock", daemon=False).start()
+
+    def outlast_threads(self) -> None:
+        running = [threading.main_thread()]
+        while running:
+            running[0].join()
+            running = [each for each in _other_threads() if each.is_alive() and not each.daemon]
+        self.close_if_alone()
+
+    def close_if_alone(self) -> None:
+        """Daemon threads run until os._exit(), so it is never safe to release under them."""
+        if not _other_threads():
+            self.__del__()
 
     def come_again(self) -> None:
         self.comes = False
@@ -81,12 +146,10 @@ class _End:
     # Default arguments stay valid when Python has already cleared the module.
     def __del__(
         self,
-        close: Callable[..., int] = lib.blocking_close,
+        close: _LastClose = _LastClose(),
         is_late: Callable[[], bool] = sys.is_finalizing,
     ) -> None:
         for client in list(self.clients):
-            if client.callbacks and is_late():  # Its thread would wait for Python for ever.
-                continue
             # A thread that was stopped while it began something has the guard for ever, and guards
             # of gevent and eventlet cannot be used any more.
             late, guard = is_late(), client.guard
@@ -95,9 +158,9 @@ class _End:
                 if not late:
                     guard.release()
                 client.leave_spared()
-                close(handle)
+                close(handle, client.callbacks)
         while self.dropped:
-            close(self.dropped.pop()[0])
+            close(*self.dropped.pop())
 
 
 _anchor.end = _End()
@@ -154,6 +217,10 @@ class OpenClient:
         notice_fork()
         return self.is_parents
 
+    def is_stuck(self, is_late: Callable[[], bool] = sys.is_finalizing) -> bool:
+        """Whether its thread may never answer, because it has called Python after Python ended."""
+        return self.callbacks != 0 and is_late()
+
     def call(self, function: Callable[[ctypes.c_void_p], Any]) -> int:
         """Call the function with the handle of the client. The function may wait for the thread of
         the client, so that thread must never wait for the guard."""
@@ -167,6 +234,8 @@ class OpenClient:
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
         """Call this before waiting for the thread of the client."""
+        if self.is_stuck():
+            raise _errors.Cancelled(_errors.ECLOSED, "the program is exiting", name)
         if is_in(self.callbacks):
             words = "cannot be called from a client callback: the client would wait for itself"
             raise _errors.Error(_errors.EBUSY, words, name)
@@ -204,6 +273,8 @@ class OpenClient:
                 mutex.spare(False)
 
     def close(self) -> int:
+        if self.is_stuck():
+            return 0
         if is_in(self.callbacks):  # The thread of the client cannot wait for its own end.
             return 0 if self.handle is None else _errors.EBUSY
         self.leave_spared()
@@ -219,14 +290,12 @@ class OpenClient:
     def __del__(
         self,
         end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end),
-        close: Callable[..., int] = lib.blocking_close,
-        is_late: Callable[[], bool] = sys.is_finalizing,
+        close: _LastClose = _LastClose(),
     ) -> None:
-        if self.callbacks and is_late():  # Its thread would wait for Python for ever.
-            return
         others = end()
-        if others is None:  # The program ends.
-            close(self.handle)
+        if others is None or self.is_stuck():  # The program ends.
+            handle, self.handle = self.handle, None
+            close(handle, self.callbacks)
         elif self.handle:
             # A callback may refer to this object, and so bring it back: then it counts as closed.
             handle, self.handle = self.handle, None
@@ -283,8 +352,9 @@ class Mutex:
         leave: Callable[..., int] = lib.mutex_leave,
     ) -> None:
         """End what is under way, and give up the lease without releasing it."""
-        cancel(self.handle)
-        leave(self.handle)
+        if not self.client.is_stuck():
+            cancel(self.handle)
+            leave(self.handle)
 
     def loss(self, status: int) -> int:
         """Why the lease is lost, given the status of its watch. 0: the program has given it up."""
@@ -294,6 +364,8 @@ class Mutex:
 
     def abandon(self) -> None:
         """End the wait, and release the lock in the background if it is held."""
+        if self.client.is_stuck():
+            return
         lib.mutex_cancel(self.handle)
         if self.held:
             lib.mutex_start(self.handle, lib.UNLOCK, 0, None, None)
@@ -324,14 +396,24 @@ _callers: weakref.WeakSet[OpenClient] = weakref.WeakSet()
 
 @atexit.register
 def _close_callers() -> None:
-    """Threads of the library cannot call Python any more when it has ended."""
+    """Threads of the library cannot call Python any more when it has ended. However, daemon threads
+    still run now, so a client whose leases they may be using is left to _LastClose."""
+
+    def drain(handle: ctypes.c_void_p) -> int:
+        return int(lib.blocking_drain(handle, 0)) if _other_threads() else 0
+
     notice_fork()
     for client in list(_callers):
-        client.close()
+        client.leave_spared()
+        if client.call(drain) != _errors.ETIMEDOUT:
+            client.close()
     for dropped in list(_end().dropped):
         if dropped[1]:
             _end().dropped.remove(dropped)
-            lib.blocking_close(dropped[0])
+            if drain(dropped[0]) == _errors.ETIMEDOUT:
+                _end().dropped.append(dropped)
+            else:
+                lib.blocking_close(dropped[0])
 
 
 def _after_fork() -> None:

@@ -50,6 +50,10 @@ client = redlock.Client(ttl=60, trace=lambda _: None)
 refused = redlock.Client(credentials=lambda _: (None, 'these servers have no password'))
 lock = refused.lock(name)
 """ + HOLD + "print('has it')"),
+    "a callback and a daemon thread": (0, """
+threading.Thread(target=time.sleep, args=(600,), daemon=True).start()
+client = redlock.Client(ttl=60, on_quorum=id)
+""" + HOLD + "print('has it')"),
     "a function at exit": (0, """
 def late():
     with client.lock(name, renew=True):
@@ -78,12 +82,24 @@ for name in list(sys.modules):  # It was not imported yet.
 def early():
     sys.kept = redlock.Client(ttl=60)
     sys.kept.lock(sys.argv[1], renew=True).acquire()
-    # Nothing can call Python when this one is closed, so its locks stay. But the program ends.
+    # Nothing can call Python when this one is closed, so its locks may stay. The program ends.
     sys.traced = redlock.Client(ttl=1, trace=lambda _: None)
     sys.traced.lock("traced early").acquire()
     print("has it")
 atexit.register(early)
 import redlock
+"""
+# This function is registered before the import, so it runs after those of the package.
+LAST = """
+import atexit
+atexit.register(lambda: print(redlock.Client().peek(sys.argv[1]) is not None))
+"""
+DAEMON = """
+threading.Thread(target=time.sleep, args=(600,), daemon=True).start()
+client = redlock.Client(ttl=60, trace=id)
+def rows(**options):
+    with client, client.lock(f"{name} {options}", **options):
+        yield
 """
 
 
@@ -105,6 +121,16 @@ class Ends(unittest.TestCase):
 
     def test_functions_at_exit_that_are_older_than_the_package(self):
         self.check("early", begin(EARLY, "early"), 0)
+
+    def test_a_client_with_callbacks_does_not_release_under_a_daemon_thread(self):
+        for name, text in {
+            "kept client": "",
+            "dropped client": "del client, lock",
+            "blocks that end late": "late = rows(), rows(keep=True); list(map(next, late))",
+        }.items():
+            with self.subTest(name):
+                program = begin(BEGIN + DAEMON + HOLD + text, name, first=LAST)
+                self.assertEqual(end(program), (0, "True\n", ""))
 
 
 if __name__ == "__main__":
