@@ -23,6 +23,7 @@ python_tests = {
 	'test_exit': '24340',
 	'test_handover': '24040',
 	'test_lost': '24050',
+	'test_expiry': '24030',
 	'test_once': '24070',
 	'test_leader': '24090',
 	'test_leaks': '24360',

@@ -63,6 +63,7 @@ Logging
     In addition, it warns once about each of the following:
     - Anything that could give a lock two holders: other clients with conflicting settings, a server
       that may evict keys, or a server whose failover would go unnoticed.
+    - A lease that expires or is lost inside a `with` block or a decorated function.
     - Settings that have no effect: TLS settings without a rediss:// server, and environment
       variables that are named like settings.
     - A thread or task that waits indefinitely for a lock that it holds through another Lock object.

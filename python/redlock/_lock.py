@@ -16,6 +16,7 @@ from . import _library as lib
 from ._callers import Block
 from ._decorator import decorate
 from ._errors import Cancelled, Error, Held, Lost, NoQuorum, NotHeld
+from ._expiry import Expiry
 from ._forks import notice_fork
 from ._mutex import Mutex, OpenClient
 from ._operations import Host, Operation, call, log
@@ -283,12 +284,18 @@ class BaseLock(Unsent, Viewable):
     def _got(self, use: Use, mutex: Mutex) -> None:
         mutex.acquired, mutex.ending = True, None
         self._uses.got(use, mutex)
+        self._watch_block(use, mutex)
         for key in self._keys(use.callers):
             _holders[key] = use
         if self._on_at_risk is not None:  # First, since the lease may be over already.
             Watch(self, use, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
         if self._on_lost is not None:
             Watch(self, use, mutex, lib.UNTIL_LOST, self._on_lost).begin()
+
+    def _watch_block(self, use: Use, mutex: Mutex) -> None:
+        mutex.unwatch()
+        if use.in_block:
+            mutex.expiry = Expiry(mutex, self._name, self._options.auto_renew)
 
     def _keys(self, callers: Sequence[Who], as_reader: Optional[bool] = None) -> List[object]:
         client, reads = id(self._client), self._shared if as_reader is None else as_reader
@@ -441,6 +448,7 @@ class BaseLock(Unsent, Viewable):
         elif not mutex.held and self._is_token_in_use():  # The token is that of the next lease.
             return self._leave(use)
         try:
+            mutex.unwatch()
             self._uses.busy[mutex] = use
             self._uses.end(use)  # Now, since the next lease can begin before the release returns.
             operation = await self._run(mutex, lib.UNLOCK)
@@ -455,6 +463,7 @@ class BaseLock(Unsent, Viewable):
                 return
             if use.callers:
                 self._uses.got(use, mutex)
+                self._watch_block(use, mutex)
             raise lib.lock_error(operation.status, operation.text, self.name)
         acquired, mutex.acquired = mutex.acquired, False
         self._recycle(mutex, use)
@@ -522,11 +531,14 @@ class BaseLock(Unsent, Viewable):
         mutex = None if use is None else use.mutex
         if mutex is not None:
             mutex.client.refuse_callbacks(self._name)
+            mutex.unwatch()
         status = _errors.EEXPIRED if mutex is None else lib.mutex_leave(mutex.handle)
         if use and mutex and status in (0, _errors.EEXPIRED, _errors.ELOST):
             use.left, mutex.acquired = status == 0, False
             self._uses.end(use)
             self._recycle(mutex, use)
+        elif use and mutex:
+            self._watch_block(use, mutex)
         lib.check(status, None, self.name)
 
     def cancel(self) -> bool:

@@ -26,6 +26,7 @@ from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 from . import _anchor, _errors
 from . import _library as lib
 from ._callbacks import ENTRY_POINTS, Callbacks, is_in, keep, lend, take_back
+from ._expiry import Expiry
 from ._forks import forget_after_fork, notice_fork
 
 
@@ -331,7 +332,9 @@ class _Remains:
 class Mutex:
     """A mutex of the library: it has one lease at a time, or waits for one."""
 
-    __slots__ = ("client", "handle", "acquired", "ending", "closing", "remains")
+    __slots__ = (
+        "client", "handle", "acquired", "ending", "closing", "expiry", "remains", "__weakref__",
+    )  # fmt: skip
 
     def __init__(self, client: OpenClient, handle: ctypes.c_void_p, acquired: bool) -> None:
         self.client = client
@@ -341,6 +344,13 @@ class Mutex:
         self.acquired = acquired
         self.ending: Any = None  # What waits for the end of this lease: see Ending.
         self.closing = False  # Its lease is left because the client closes.
+        self.expiry: Optional[Expiry] = None  # If the lease belongs to a block.
+
+    def unwatch(self) -> None:
+        """Call this before giving up the lease, which would otherwise be logged as lost."""
+        expiry, self.expiry = self.expiry, None
+        if expiry is not None:
+            expiry.stop()
 
     def spare(self, on: bool = True) -> None:
         """Whether the lease stays on the servers if the client is closed, or the program ends."""
@@ -353,6 +363,7 @@ class Mutex:
     ) -> None:
         """End what is under way, and give up the lease without releasing it."""
         if not self.client.is_stuck():
+            self.unwatch()
             cancel(self.handle)
             leave(self.handle)
 
@@ -366,6 +377,7 @@ class Mutex:
         """End the wait, and release the lock in the background if it is held."""
         if self.client.is_stuck():
             return
+        self.unwatch()
         lib.mutex_cancel(self.handle)
         if self.held:
             lib.mutex_start(self.handle, lib.UNLOCK, 0, None, None)

@@ -115,6 +115,17 @@ print("has it")
             for kind in KINDS:
                 self.assertTrue(client.lock(kind).acquire(timeout=20))
 
+    def test_a_lease_that_expires_in_its_block_is_logged(self):
+        self.check("""
+import contextlib, logging
+records = []
+logging.getLogger("redlock").addFilter(records.append)
+with contextlib.suppress(redlock.Lost), new("expires", ttl=1):
+    while not records:
+        sleep(0.01)
+print(["lease expired" in record.msg for record in records])
+""", "[True]\n")  # fmt: skip
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

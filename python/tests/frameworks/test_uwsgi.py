@@ -1,5 +1,7 @@
 """uWSGI opens web.py, and then forks its workers without running the hooks of Python."""
 
+import os
+import pathlib
 import shutil
 import signal
 import sys
@@ -7,6 +9,11 @@ import sys
 from framework import FrameworkTest
 
 UWSGI = shutil.which("uwsgi_python3")
+MIGRATE = """
+import web
+with web.client.lock("migrate"):
+    pass
+"""
 
 
 class Uwsgi(FrameworkTest):
@@ -25,6 +32,12 @@ class Uwsgi(FrameworkTest):
 
     def test_threads_of_a_worker_notice_the_fork_together(self):
         self.check("--threads=6")
+
+    def test_a_block_in_the_master_does_not_hang_the_workers(self):
+        module = pathlib.Path(os.environ["TEST_DIR"], "migrate.py")
+        module.write_text(MIGRATE, encoding="ascii")
+        # The pause is in C, where the master keeps the GIL.
+        self.check(f"--import={module}", "--hook-post-app=exec:sleep 0.5")
 
 
 if UWSGI is None:

@@ -1,0 +1,102 @@
+"""Logs a lease that ends while its `with` block is still running.
+
+One thread polls the open blocks, and exits when there are none. A REDLOCK_UNTIL_LOST operation
+would wake a thread at the end of every block, and an event loop cannot log while it is blocked.
+"""
+
+from __future__ import annotations
+
+import _thread
+import atexit
+import contextlib
+import sys
+import weakref
+from typing import TYPE_CHECKING, Dict, Optional
+
+from ._errors import quoted
+from ._forks import forget_after_fork, notice_fork
+from ._operations import log
+
+if TYPE_CHECKING:
+    from ._mutex import Mutex
+
+INTERVAL_S = 0.1
+
+# Signal handlers and finalizers use locks too, so these rely on atomic operations, not on a guard.
+_watched: Dict[Expiry, bool] = {}
+_pollers: Dict[str, Optional[_Poller]] = {}  # At most one entry, which is None after the exit.
+forget_after_fork(_watched.clear)
+forget_after_fork(_pollers.clear)
+
+
+class Expiry:
+    """Watches one lease, without keeping its mutex alive."""
+
+    def __init__(self, mutex: Mutex, name: str, renews: bool) -> None:
+        self.mutex, self.name, self.renews = weakref.ref(mutex), name, renews
+        _watched[self] = True
+        if not _pollers and not _is_uwsgi_master():
+            _Poller().start()
+
+    def check(self) -> None:
+        mutex = self.mutex()
+        if mutex is None:
+            _watched.pop(self, False)
+        elif not mutex.held and _watched.pop(self, False):
+            if mutex.client.handle is not None and not mutex.client.forked:
+                log.warning(
+                    "lock %s: the lease expired or was lost before the work had finished%s",
+                    quoted(self.name), "" if self.renews else "; set renew=True or a longer ttl",
+                )  # fmt: skip
+
+    def stop(self) -> None:
+        self.check()
+        _watched.pop(self, False)
+
+
+def _is_uwsgi_master() -> bool:
+    """It forks without Python's hooks, so a thread that waits for the GIL would hang a worker."""
+    worker_id = getattr(sys.modules.get("uwsgi"), "worker_id", None)
+    return worker_id is not None and bool(worker_id() == 0)
+
+
+class _Poller:
+    """Not a threading.Thread, because a block may wait for all threads that Python lists."""
+
+    def __init__(self) -> None:
+        self.stopped, self.ended = _thread.allocate_lock(), _thread.allocate_lock()
+        self.stopped.acquire()
+        self.ended.acquire()
+
+    def is_chosen(self) -> bool:
+        return _pollers.setdefault("only", self) is self
+
+    def start(self) -> None:
+        if self.is_chosen():
+            try:
+                _thread.start_new_thread(self.run, ())
+            except RuntimeError:  # There can be no more threads. The end of the block still logs.
+                _pollers.clear()
+
+    def run(self) -> None:
+        try:
+            while not self.stopped.acquire(timeout=INTERVAL_S):
+                for expiry in _watched.copy():
+                    with contextlib.suppress(Exception):  # From a log handler of the program.
+                        expiry.check()
+                if not _watched:
+                    _pollers.clear()
+                    if not (_watched and self.is_chosen()):  # A block may just have begun.
+                        return
+        finally:
+            self.ended.release()
+
+
+@atexit.register
+def _stop_polling() -> None:
+    """Python does not finalize the objects that a running thread can reach, such as open files."""
+    notice_fork()
+    poller, _pollers["only"] = _pollers.get("only"), None
+    if poller is not None:
+        poller.stopped.release()
+        poller.ended.acquire(timeout=1)
