@@ -5,7 +5,8 @@
  *   2. "Free" needs replies from enough nodes that could vote when they replied, to
  *      questions that followed an earlier reply.
  *   3. With unless_held, a refused lock does not try again while all its looks fail.
- *   4. Nor is it held back once every node that has refused it or shown a key is seen empty. */
+ *   4. Nor is it held back once every node that has refused it or shown a key is seen empty.
+ *   5. It ends with "held" only if it has read a key at least a node timeout before. */
 #include "core/votes.h"
 #include "judge.h"
 #include "message.h"
@@ -55,6 +56,13 @@ void sim_replies_turn(const struct sim_client *client)
 
 void sim_replies_told(const struct sim_lock *lock, enum rlk_event news, int status)
 {
+	uint64_t watched_us =
+		lock->replies.key_us != 0 ? sim_client_now(lock->client) - lock->replies.key_us : 0;
+
+	sim_fail_if(lock->taken != NULL && status == REDLOCK_EHELD &&
+			    watched_us / 1000 < sim->config.node_timeout_ms,
+		    "client %u skips %s without a confirmed holder", lock->client->index,
+		    lock->resource);
 	sim_fail_if(news == RLK_ACQUIRED && !lock->replies.held &&
 			    (status == REDLOCK_EHELD || status == REDLOCK_ETIMEDOUT),
 		    "client %u is told that %s is held, and no reply says so", lock->client->index,
@@ -175,6 +183,8 @@ static void note_look(struct sim_lock *lock, const struct sim_conn *conn,
 	memset(replies->errors, 0, sizeof replies->errors);
 	if (message->answer.held) {
 		note_key(replies, conn->node);
+		replies->key_us =
+			replies->key_us != 0 ? replies->key_us : sim_client_now(lock->client);
 	} else if (may_be_replaced(lock, conn)) {
 		replies->empty[conn->node] = 0;
 	} else if (remembers(conn) && sim_reply_is_confirmed(conn)) {

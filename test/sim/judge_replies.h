@@ -16,6 +16,7 @@ struct sim_replies {
 	uint64_t refused_us;		/* The first refusal since a key was last read; 0: none. */
 	unsigned errors[SIM_NODES_MAX]; /* Looks that have failed since then. */
 	uint64_t blind_us; /* By the client's clock: it must have noticed that by then; or 0. */
+	uint64_t key_us;   /* By that clock: when a look first showed a key; or 0. */
 	uint32_t shown;	   /* The nodes that have ever refused the lock or shown a key. */
 	unsigned empty[SIM_NODES_MAX]; /* Replies without a key since any node showed one. */
 };
