@@ -19,7 +19,6 @@
 #include "../tool.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 /* For a lost connection, or a slow first one. */
 #define TROUBLE_MS 5000

@@ -72,7 +72,7 @@ def test_200_finished_jobs_are_not_repeated_after_a_crash_of_the_master(new_sent
     batches = [jobs[first:first + 20] for first in range(0, len(jobs), 20)]
 
     def start(version, batch):
-        return [version.start(f"run --once 10m {job} -c", f"echo {job} >>log") for job in batch]
+        return [version.start(f"run --once 10m {job} sh -c", f"echo {job} >>log") for job in batch]
 
     def assert_skipped(machines):
         assert [(each.wait().code, each.err) for each in machines] == len(machines) * [(0, "")]
