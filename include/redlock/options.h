@@ -69,9 +69,7 @@ struct redlock_lock_options {
 	/* Makes redlock_acquire() stop waiting and fail with REDLOCK_EHELD once another owner has
 	 * held the lock on a quorum of the nodes for one node timeout. Use this for work that only
 	 * one of several machines should do. No other case is reported as REDLOCK_EHELD, so treat
-	 * every other failure as an error, and allow a wait of several seconds. Without a wait, the
-	 * lock tries once, and then takes up to four node timeouts to confirm the holder; a refusal
-	 * that is not confirmed gives REDLOCK_ETIMEDOUT or REDLOCK_ENOQUORUM. The wait continues
+	 * every other failure as an error, and allow a wait of several seconds. The wait continues
 	 * while competing clients split the votes, and while too few nodes can vote. It fails with
 	 * REDLOCK_ENOQUORUM if another owner may have held the lock in the meantime, because the
 	 * work may already have been done. Readers do not count as another owner, and for a lock on
@@ -79,7 +77,9 @@ struct redlock_lock_options {
 	 * permission to run scripts on the nodes. If the lock is refused and the owner cannot be
 	 * read, it also fails with REDLOCK_ENOQUORUM, and the report has the errors of the nodes. A
 	 * client that is cut off from the nodes can miss another owner's lease, so the winner
-	 * should hold the lock for longer than the others wait. Default: false. */
+	 * should hold the lock for longer than the others wait. Without a wait, the lock tries
+	 * once, and then takes up to four node timeouts to confirm the holder. A refusal that is
+	 * not confirmed in time gives REDLOCK_ETIMEDOUT or REDLOCK_ENOQUORUM. Default: false. */
 	bool unless_held;
 	/* Encodes the TTL in the owner token, where it replaces half of the random characters. Use
 	 * this for a lease that another process will take over. That process sets both this option

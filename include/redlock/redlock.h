@@ -233,7 +233,8 @@ REDLOCK_API void redlock_lock_free(struct redlock_lock *lock);
  *
  *   REDLOCK_EHELD      Another owner holds the lock, and either @wait_ms was 0 or unless_held is
  *                      set.
- *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held.
+ *   REDLOCK_ETIMEDOUT  The wait timed out, and the last attempt found the lock held. With
+ *                      unless_held, no holder was confirmed, even if @wait_ms was 0.
  *   REDLOCK_ENOQUORUM  Too few nodes can vote, for the reasons given in the report. Other clients
  *                      may nevertheless hold the lock or be able to acquire it.
  *   REDLOCK_EEXPIRED   A quorum granted the lock, but too late for the lease to be usable.
@@ -510,12 +511,14 @@ REDLOCK_API int redlock_leave(struct redlock_lock *lock);
  * work. A record is not a lease: redlock_lock_held() returns false at once, and no work may rely on
  * it. For that reason @duration_ms may exceed max_ttl_ms. The key's TTL is never shortened.
  *
- * The record outlasts redlock_lock_free(), redlock_client_close() and the process. Until then,
- * the client restores the key on nodes that lack it, with the time that is left, and
- * never replaces another owner's key. Meanwhile other operations on @lock fail with REDLOCK_EBUSY,
- * and redlock_client_drain() waits for it. When the time is over, the keys are deleted and on_lost
- * is called with REDLOCK_EEXPIRED. That happens earlier, with REDLOCK_ELOST, if other owners have
- * the key on a quorum of the nodes.
+ * While @lock and its client are open, the key is restored on nodes that lack it, with the time
+ * that is left, but never over another owner's key. Meanwhile other operations on @lock fail with
+ * REDLOCK_EBUSY, and redlock_client_drain() waits for it. When the time is over, the keys are
+ * deleted and on_lost is called with REDLOCK_EEXPIRED. That happens earlier, with REDLOCK_ELOST, if
+ * other owners have the key on a quorum of the nodes.
+ *
+ * If you free the lock or close the client first, the record stays on the nodes until it expires,
+ * and on_lost is not called.
  *
  * Returns 0 if the operation was started. Otherwise @cb is never called, and the function returns
  * one of the following errors:

@@ -269,8 +269,8 @@ struct redlock_report {
 	const char *mismatch;
 	/* An error code that supplements the status. For on_at_risk, it is the reason why the last
 	 * renewal failed: REDLOCK_ENOQUORUM, REDLOCK_ELOST or REDLOCK_EEXPIRED. For an acquire with
-	 * unless_held that fails with REDLOCK_ENOQUORUM, it is REDLOCK_EHELD if another owner may
-	 * have held the lock in the meantime. In all other cases it is 0. */
+	 * unless_held that fails with REDLOCK_ENOQUORUM or REDLOCK_ETIMEDOUT, it is REDLOCK_EHELD
+	 * if another owner may have held the lock in the meantime. In all other cases it is 0. */
 	int reason;
 	/* An array with the error code of each node. */
 	const enum redlock_node_error *error_codes;

@@ -187,6 +187,9 @@ static void add_event(struct redlock_error *error, const struct redlock_client *
 		   report->reason == REDLOCK_EHELD) {
 		APPEND(error,
 		       "another owner may have held the lock, but too few nodes could confirm it");
+	} else if (status == REDLOCK_ETIMEDOUT && has_nodes(report) &&
+		   report->reason == REDLOCK_EHELD) {
+		APPEND(error, "the lock was refused, but no holder was confirmed in time");
 	} else {
 		APPEND(error, "%s", rlk_drain_strerror(client, status));
 	}

@@ -115,7 +115,9 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		return;
 	}
 	if (news == RLK_ACQUIRED) {
-		report.reason = core->reason;
+		bool is_unconfirmed = status == REDLOCK_ETIMEDOUT && lock->taken != NULL;
+
+		report.reason = is_unconfirmed ? REDLOCK_EHELD : core->reason;
 	}
 	if (news != RLK_LOST) {
 		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */

@@ -84,6 +84,35 @@ RIG_TEST(after_a_split_it_gets_the_lock_that_no_client_has, rig_5_impatient)
 	finish(&waiter);
 }
 
+static void on_refused(struct redlock_lock *lock, int status, const struct redlock_report *report,
+		       void *data)
+{
+	struct redlock_error error;
+
+	redlock_report_text(report, status, &error);
+	ck_assert_ptr_nonnull(strstr(error.text, "no holder was confirmed"));
+	outcome_take(lock, status, report, data);
+}
+
+RIG_TEST(without_a_wait_a_split_is_not_reported_as_a_holder, rig_5)
+{
+	struct redlock_lock_options options;
+	struct outcome outcome = {0};
+	struct redlock_lock *lock;
+
+	for (size_t i = 0; i < 4; i++) {
+		set(i, i % 2 == 0 ? "one" : "two");
+	}
+	redlock_lock_options_init(&options);
+	options.unless_held = true;
+	lock = rig_lock_with(rig.client, NAME, &options);
+	ck_assert_int_eq(redlock_acquire(lock, 0, on_refused, &outcome), REDLOCK_OK);
+	loop_wait_for(&rig.loop, &outcome);
+	ck_assert_int_eq(outcome.status, REDLOCK_ETIMEDOUT);
+	redlock_lock_free(lock);
+	rig_do("DEL " NAME);
+}
+
 /* The marker of readers does not tell whether one of them has a quorum, and a key without an end is
  * no lock. */
 RIG_TESTS(what_is_no_single_owner_does_not_end_it, rig_5, 0, 2)

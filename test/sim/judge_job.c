@@ -1,8 +1,8 @@
 /* judge_job.c - what must hold for a job that several machines start with unless_held.
  *
  *   1. It does not run again within the protected period. That is the time of --once, unless the
- *      machine loses its lease or is ended before a quorum has stored its record, or the servers
- * lose that record. It is never less than the lease.
+ *      machine loses its lease or is ended before a quorum has stored its record, or the
+ *      servers lose that record. It is never less than the lease.
  *   2. A machine does not run it again if it has been waiting behind the keys of a run, or has read
  *      even one of them long enough before the end of that period.
  *   3. If it runs nowhere, some machine has reported an error or crashed.
