@@ -24,11 +24,11 @@ func New(v0 Xhost, v1 Xwasi_snapshot_preview1) *Module {
 	m._wasi_snapshot_preview1 = v1
 	m.t0 = make([]any, 198)
 	m.memory = make([]byte, 0x80000)
-	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, fn257, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn364, m._on_alarm, m._heard_remaining, m._on_serve, m.fn509, m._on_answer, m._on_admission_alarm, m.fn532, m.fn535, m.fn538, m.fn539, m.fn544, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn614, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn746, m.fn747, m._on_retry, m._on_long_reply, m._on_reply, m.fn748, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn805, m._on_next, m.fn812, m.fn813, m._on_pong, m.fn814, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn832, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn871, m.fn868, m.fn869, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn912, m.fn913, m._on_greeted, m._on_subscribed, m.fn919, m.fn914, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1015, m.fn1017, m._on_changed, m._on_peeked, m.fn1031, m.fn1032, m.fn1033, m.fn1035, m.fn1036, m.fn1037, m._strcmp, m.fn1096, m.fn1127, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
+	m.elements = [][]any{{m._malloc, m._calloc, m._realloc, m._strdup, m._free, m._callbackHash, m._callbackValDup, m._callbackKeyCompare, m._callbackKeyDestructor, m._callbackValDestructor, m._redisPushAutoFree, m._createStringObject, m._createArrayObject, m._createIntegerObject, m._createDoubleObject, m._createNilObject, m._createBoolObject, m._freeReplyObject, m._redisNetClose, m._redisAsyncRead, m._redisAsyncWrite, m._redisNetRead, m._redisNetWrite, m._rlk_client_io_closed, m._on_prepare, m._on_check, m._on_handle_closed, m._on_grace, m._on_drained, _on_timer, m.fn135, _on_idle, m._libc_calloc, m._libc_free, m._now_us, m._wall_us, m._token, m._alloc, m._release, m._prepare_node, m._connect_node, m._disconnect_node, m._doubt_node, m._recheck_node, m._listen_to_node, m._send_command, m._trace, m._on_wait_timer, m._on_over, m._strcasecmp, m._describe, m._heard, fn257, m._on_node_alarm, m._on_tick, m._gone, m._done, m.fn364, m._on_alarm, m._heard_remaining, m._on_serve, m.fn513, m._on_answer, m._on_admission_alarm, m.fn542, m.fn545, m.fn548, m.fn549, m.fn554, m._free_look, m._on_survey_done, m._on_survey_answer, m._done_with_report, m._rlk_permit_register, m._rlk_plain_register, m._rlk_permit_free, m._rlk_plain_free, m._rlk_permit_acquire, m._rlk_plain_acquire, m._rlk_permit_extend, m._rlk_plain_extend, m._rlk_permit_release, m._rlk_plain_release, m._rlk_permit_cancel, m._rlk_plain_cancel, m._rlk_permit_why, m._rlk_wait_why, m._tell, m.fn622, m._on_extended, m._on_released, m._on_lost, m._on_at_risk, m._on_waiting, m._on_acquired, m._on_unwanted_released, m._create_slot, m._park_seat, m._acquire_slot, m._cancel_slot, m._end_acquire, m._on_judged, m._on_looked, m._on_disconnect, m._on_connect, m._on_lookups_answered, m._on_patience, m._on_vanished, m._rlk_witness_resolved, m._on_ready, m._rlk_link_heard_list, m._rlk_witness_ask, m._rlk_witness_hang_up, m._rlk_witness_forget, m._rlk_group_explain, m._rlk_group_warn, m._warn_of_url, m._on_nodes, m._on_written, m._on_role, m._on_read, m.fn754, m.fn755, m._on_retry, m._on_long_reply, m._on_reply, m.fn756, m._create_bounded_array, m._create_bounded_string, m._rlk_slots_free, m._create_array, m._create_string, m._create_nil, m._create_integer, m._on_poll, m._io_cleanup, _del_write, m._add_write, m._del_read, m._add_read, m._on_closed, m._on_ttl, m._on_type, m._on_found, m.fn813, m._on_next, m.fn820, m.fn821, m._on_pong, m.fn822, m._on_hello, m._on_auth, m._on_select, m._on_info, m._on_config, m._on_tag_shard, m.fn840, m._on_refreshed, m._on_incarnation, m._on_time, m._on_lives, m.fn879, m.fn876, m.fn877, m._check_and_finish, m._on_checked, m._on_enrolled, m.fn920, m.fn921, m._on_greeted, m._on_subscribed, m.fn927, m.fn922, m._on_unasked, m._on_trace, m._on_quorum, m._on_credentials, m._on_warning, m.fn1023, m.fn1025, m._on_changed, m._on_peeked, m.fn1039, m.fn1040, m.fn1041, m.fn1043, m.fn1044, m.fn1045, m._strcmp, m.fn1104, m.fn1135, m.___stdio_seek, m.___stdio_write, m.___stdio_read, m.___stdio_close, m._sn_write, m._string_read}}
 	table_init(m.t0, m.elements[0], i32(1), 0, len(m.elements[0]))
 	m.elements[0] = nil
 	memory_init(m.memory, data0, uint32(i32(1024)), 0, len(data0))
-	m.___stack_pointer = i32(353264)
+	m.___stack_pointer = i32(353328)
 	m.___tls_base = i32(0)
 	if i, ok := any(v0).(interface {
 		Init(any)
@@ -268,7 +268,7 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 		}
 		v2 = i32(0)
 		{
-			t9 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+			t9 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 			t10 := m.t0[uint(t9)].(func(int32) int32)(i32(24))
 			mem = m.memory
 			v4 = t10
@@ -278,9 +278,9 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 			store64(mem, uint64(uint32(v4))+8, uint64(i64(0)))
 			store32(mem, uint32(v4), uint32(i32(0)))
 			store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
-			store32(mem, uint64(uint32(v4))+4, uint32(i32(87972)))
+			store32(mem, uint64(uint32(v4))+4, uint32(i32(88036)))
 			{
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 				t12 := m.t0[uint(t11)].(func(int32) int32)(i32(24))
 				mem = m.memory
 				v5 = t12
@@ -290,8 +290,8 @@ func (m *Module) _redisAsyncConnectWithOptions(v0 int32) int32 {
 				store64(mem, uint64(uint32(v5))+8, uint64(i64(0)))
 				store32(mem, uint32(v5), uint32(i32(0)))
 				store64(mem, uint64(uint32(v5))+16, uint64(i64(0)))
-				store32(mem, uint64(uint32(v5))+4, uint32(i32(87972)))
-				t13 := int32(load32(mem, uint64(uint32(i32(87952)))+8))
+				store32(mem, uint64(uint32(v5))+4, uint32(i32(88036)))
+				t13 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
 				t14 := m.t0[uint(t13)].(func(int32, int32) int32)(v3, i32(300))
 				mem = m.memory
 				v0 = t14
@@ -390,7 +390,7 @@ func (m *Module) _dictRelease(v0 int32) {
 					mem = m.memory
 				}
 			l3:
-				t13 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+				t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 				m.t0[uint(t13)].(func(int32))(v4)
 				mem = m.memory
 				t14 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -413,13 +413,13 @@ func (m *Module) _dictRelease(v0 int32) {
 	}
 l0:
 	t17 := int32(load32(mem, uint32(v0)))
-	t18 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+	t18 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 	m.t0[uint(t18)].(func(int32))(t17)
 	mem = m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(i32(0)))
 	store64(mem, uint64(uint32(v0))+8, uint64(i64(0)))
 	store32(mem, uint32(v0), uint32(i32(0)))
-	t19 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+	t19 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 	m.t0[uint(t19)].(func(int32))(v0)
 }
 func (m *Module) _redisAsyncConnect(v0, v1 int32) int32 {
@@ -607,7 +607,7 @@ func (m *Module) ___redisAsyncFree(v0 int32) {
 			v2 = t3
 			t4 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t4
-			t5 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t5 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t5)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -652,7 +652,7 @@ l0:
 			v2 = t12
 			t13 := int32(load32(mem, uint64(uint32(v1))+4))
 			v3 = t13
-			t14 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t14 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t14)].(func(int32))(v1)
 			mem = m.memory
 			{
@@ -925,17 +925,17 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									v7 = t27 + v10
 									t29 := v7
 									v9 = v9 - v10
-									t30 := m._strncasecmp(t29, i32(48005), v9)
+									t30 := m._strncasecmp(t29, i32(0xbbbf), v9)
 									mem = m.memory
 									if t30 == 0 {
 										goto l13
 									}
-									t31 := m._strncasecmp(v7, i32(47547), v9)
+									t31 := m._strncasecmp(v7, i32(47605), v9)
 									mem = m.memory
 									if t31 == 0 {
 										goto l13
 									}
-									t32 := m._strncasecmp(v7, i32(48003), v9)
+									t32 := m._strncasecmp(v7, i32(0xbbbd), v9)
 									mem = m.memory
 									if t32 == 0 {
 										goto l13
@@ -990,7 +990,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v11 = t44
 										t45 := int32(load32(mem, uint64(uint32(v7))+4))
 										v8 = t45
-										t46 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+										t46 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 										m.t0[uint(t46)].(func(int32))(v7)
 										mem = m.memory
 										goto l19
@@ -1036,10 +1036,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 												}
 											l23:
-												t58 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+												t58 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 												m.t0[uint(t58)].(func(int32))(v6)
 												mem = m.memory
-												m.___assert_fail(i32(54313), i32(51775), i32(436), i32(29662))
+												m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1073,7 +1073,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												t63 := int32(load32(mem, uint64(uint32(v0))+140))
 												v7 = t63
 												if v7&i32(32) == 0 {
-													m.___assert_fail(i32(58270), i32(51775), i32(629), i32(32105))
+													m.___assert_fail(i32(58328), i32(51833), i32(629), i32(32105))
 													mem = m.memory
 													panic("unreachable")
 												}
@@ -1096,7 +1096,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 													v8 = t66
 													t67 := int32(load32(mem, uint32(v8)))
 													if t67 != i32(1) {
-														m.___assert_fail(i32(56404), i32(51775), i32(484), i32(42337))
+														m.___assert_fail(i32(56462), i32(51833), i32(484), i32(42337))
 														mem = m.memory
 														panic("unreachable")
 													}
@@ -1211,7 +1211,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												v11 = t99
 												t100 := int32(load32(mem, uint64(uint32(v6))+4))
 												v8 = t100
-												t101 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+												t101 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 												m.t0[uint(t101)].(func(int32))(v6)
 												mem = m.memory
 												goto l19
@@ -1246,10 +1246,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 									{
 										{
 											v12 = v12 + v13
-											t107 := m._strcasecmp(v12, i32(48005))
+											t107 := m._strcasecmp(v12, i32(0xbbbf))
 											mem = m.memory
 											if t107 != 0 {
-												t109 := m._strcasecmp(v12, i32(48003))
+												t109 := m._strcasecmp(v12, i32(0xbbbd))
 												mem = m.memory
 												if t109 != 0 {
 													goto l43
@@ -1349,7 +1349,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 															mem = m.memory
 														}
 													l52:
-														t134 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+														t134 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 														m.t0[uint(t134)].(func(int32))(v7)
 														mem = m.memory
 														v12 = v10 + i32(16)
@@ -1366,7 +1366,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 												}
 											}
 											if v7 == 0 {
-												m.___assert_fail(i32(55986), i32(51775), i32(506), i32(42337))
+												m.___assert_fail(i32(56044), i32(51833), i32(506), i32(42337))
 												mem = m.memory
 												panic("unreachable")
 											}
@@ -1385,7 +1385,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 										v6 = t138
 										t139 := int32(load32(mem, uint32(v6)))
 										if t139 != i32(3) {
-											m.___assert_fail(i32(54389), i32(51775), i32(517), i32(42337))
+											m.___assert_fail(i32(54447), i32(51833), i32(517), i32(42337))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -1434,10 +1434,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 											store64(mem, uint32(v10), uint64(t151))
 											t152 := int64(load64(mem, uint32(v6)))
 											store64(mem, uint64(uint32(v1))+8, uint64(t152))
-											t153 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+											t153 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 											m.t0[uint(t153)].(func(int32))(v6)
 											mem = m.memory
-											t154 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+											t154 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 											t155 := m.t0[uint(t154)].(func(int32) int32)(i32(20))
 											mem = m.memory
 											v6 = t155
@@ -1523,7 +1523,7 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 							if v6&i32(64) == 0 {
 								goto l16
 							}
-							t175 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+							t175 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 							t176 := m.t0[uint(t175)].(func(int32) int32)(i32(20))
 							mem = m.memory
 							v6 = t176
@@ -1665,10 +1665,10 @@ func (m *Module) _redisProcessCallbacks(v0 int32) {
 					store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 				}
 			l68:
-				t186 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+				t186 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 				m.t0[uint(t186)].(func(int32))(v6)
 				mem = m.memory
-				m.___assert_fail(i32(54313), i32(51775), i32(436), i32(29662))
+				m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
 				mem = m.memory
 				panic("unreachable")
 			}
@@ -1749,10 +1749,10 @@ func (m *Module) _redisAsyncRead(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54313), i32(51775), i32(436), i32(29662))
+					m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -1860,7 +1860,7 @@ func (m *Module) _redisAsyncHandleRead(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66480), i32(51775), i32(727), i32(51166))
+			m.___assert_fail(i32(66538), i32(51833), i32(727), i32(51224))
 			panic("unreachable")
 		}
 		{
@@ -2095,10 +2095,10 @@ l1:
 				store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 			}
 		l6:
-			t10 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
-			m.___assert_fail(i32(54313), i32(51775), i32(436), i32(29662))
+			m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
 			mem = m.memory
 			panic("unreachable")
 		}
@@ -2178,10 +2178,10 @@ func (m *Module) _redisAsyncWrite(v0 int32) {
 						store32(mem, uint64(uint32(v0))+264, uint32(i32(0)))
 					}
 				l5:
-					t8 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 					m.t0[uint(t8)].(func(int32))(v2)
 					mem = m.memory
-					m.___assert_fail(i32(54313), i32(51775), i32(436), i32(29662))
+					m.___assert_fail(i32(54371), i32(51833), i32(436), i32(29662))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -2368,7 +2368,7 @@ func (m *Module) _redisAsyncHandleWrite(v0 int32) {
 		t0 := int32(load32(mem, uint64(uint32(v0))+140))
 		v1 = t0
 		if v1&i32(16) != 0 {
-			m.___assert_fail(i32(66480), i32(51775), i32(762), i32(43822))
+			m.___assert_fail(i32(66538), i32(51833), i32(762), i32(43822))
 			panic("unreachable")
 		}
 		{
@@ -2471,7 +2471,7 @@ func (m *Module) _callbackValDup(v0, v1 int32) int32 {
 	var v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(20))
 		mem = m.memory
 		v2 = t1
@@ -2566,7 +2566,7 @@ func (m *Module) _callbackKeyDestructor(v0, v1 int32) {
 	m._sdsfree(v1)
 }
 func (m *Module) _callbackValDestructor(v0, v1 int32) {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(87952)))+16))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(88016)))+16))
 	m.t0[uint(t0)].(func(int32))(v1)
 }
 func (m *Module) _freeReplyObject(v0 int32) {
@@ -2634,12 +2634,12 @@ func (m *Module) _freeReplyObject(v0 int32) {
 				v1 = t9
 			}
 		l3:
-			t10 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t10)].(func(int32))(v1)
 			mem = m.memory
 		}
 	l1:
-		t11 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t11)].(func(int32))(v0)
 	}
 }
@@ -2649,10 +2649,10 @@ func (m *Module) ___redisSetError(v0, v1, v2 int32) {
 	{
 		if v2 == 0 {
 			if v1 != i32(1) {
-				m.___assert_fail(i32(54590), i32(51596), i32(695), i32(36349))
+				m.___assert_fail(i32(54648), i32(51654), i32(695), i32(36349))
 				panic("unreachable")
 			}
-			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+			t4 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 			_ = m._strerror_r(t4, v0+i32(8), i32(128))
 			return
 		}
@@ -2701,27 +2701,27 @@ func (m *Module) _redisFree(v0 int32) {
 		m._redisReaderFree(t3)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v0))+164))
-		t5 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t5 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t5)].(func(int32))(t4)
 		mem = m.memory
 		t6 := int32(load32(mem, uint32(v0+i32(168))))
-		t7 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t7 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t7)].(func(int32))(t6)
 		mem = m.memory
 		t8 := int32(load32(mem, uint64(uint32(v0))+176))
-		t9 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t9 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t9)].(func(int32))(t8)
 		mem = m.memory
 		t10 := int32(load32(mem, uint64(uint32(v0))+156))
-		t11 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t11 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t11)].(func(int32))(t10)
 		mem = m.memory
 		t12 := int32(load32(mem, uint64(uint32(v0))+160))
-		t13 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t13)].(func(int32))(t12)
 		mem = m.memory
 		t14 := int32(load32(mem, uint64(uint32(v0))+180))
-		t15 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t15)].(func(int32))(t14)
 		mem = m.memory
 		{
@@ -2756,7 +2756,7 @@ func (m *Module) _redisFree(v0 int32) {
 		}
 	l3:
 		memory_fill(mem, uint32(v0), i32(255), uint32(i32(204)))
-		t21 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t21 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t21)].(func(int32))(v0)
 	}
 }
@@ -2768,7 +2768,7 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+			t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 			t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(204))
 			mem = m.memory
 			v2 = t2
@@ -2779,11 +2779,11 @@ func (m *Module) _redisConnectWithOptions(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		store32(mem, uint32(v2), uint32(i32(88024)))
+		store32(mem, uint32(v2), uint32(i32(88088)))
 		t3 := m._sdsempty()
 		mem = m.memory
 		store32(mem, uint64(uint32(v2))+144, uint32(t3))
-		t4 := m._redisReaderCreateWithFunctions(i32(87996))
+		t4 := m._redisReaderCreateWithFunctions(i32(88060))
 		mem = m.memory
 		v3 = t4
 		store32(mem, uint64(uint32(v2))+136, uint32(i32(-1)))
@@ -3397,7 +3397,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 	t0 := int32(load32(mem, uint32(v0)))
 	v3 = t0
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3418,7 +3418,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				if v3 != i32(14) {
 					goto l1
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 				t5 := m.t0[uint(t4)].(func(int32) int32)(v2 + i32(-3))
 				mem = m.memory
 				v3 = t5
@@ -3437,7 +3437,7 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 				goto l4
 			}
 		l2:
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 			t11 := m.t0[uint(t10)].(func(int32) int32)(v2 + i32(1))
 			mem = m.memory
 			v3 = t11
@@ -3477,10 +3477,10 @@ func (m *Module) _createStringObject(v0, v1, v2 int32) int32 {
 l0:
 	return i32(0)
 l1:
-	m.___assert_fail(i32(54725), i32(51596), i32(137), i32(29756))
+	m.___assert_fail(i32(54783), i32(51654), i32(137), i32(29756))
 	panic("unreachable")
 l6:
-	m.___assert_fail(i32(56246), i32(51596), i32(164), i32(29756))
+	m.___assert_fail(i32(56304), i32(51654), i32(164), i32(29756))
 	panic("unreachable")
 }
 func (m *Module) _createArrayObject(v0, v1 int32) int32 {
@@ -3490,7 +3490,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 	v2 = t0
 	v3 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t1 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t2 := m.t0[uint(t1)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v4 = t2
@@ -3502,7 +3502,7 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 			goto l1
 		}
 		if uint32(v1) < uint32(i32(0x40000000)) {
-			t3 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+			t3 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 			t4 := m.t0[uint(t3)].(func(int32, int32) int32)(v1, i32(4))
 			mem = m.memory
 			t5 := v4
@@ -3547,14 +3547,14 @@ func (m *Module) _createArrayObject(v0, v1 int32) int32 {
 l0:
 	return v3
 l4:
-	m.___assert_fail(i32(56246), i32(51596), i32(196), i32(29685))
+	m.___assert_fail(i32(56304), i32(51654), i32(196), i32(29685))
 	panic("unreachable")
 }
 func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 	var v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3585,7 +3585,7 @@ func (m *Module) _createIntegerObject(v0 int32, v1 int64) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56246), i32(51596), i32(216), i32(29703))
+	m.___assert_fail(i32(56304), i32(51654), i32(216), i32(29703))
 	panic("unreachable")
 }
 func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
@@ -3596,7 +3596,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		if v3 == i32(-1) {
 			goto l0
 		}
-		t0 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v5 = t1
@@ -3605,7 +3605,7 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 		}
 		store64(mem, uint64(uint32(v5))+16, math.Float64bits(v1))
 		store32(mem, uint32(v5), uint32(i32(7)))
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 		t3 := m.t0[uint(t2)].(func(int32) int32)(v3 + i32(1))
 		mem = m.memory
 		t4 := v5
@@ -3648,14 +3648,14 @@ func (m *Module) _createDoubleObject(v0 int32, v1 float64, v2, v3 int32) int32 {
 l0:
 	return v4
 l3:
-	m.___assert_fail(i32(56246), i32(51596), i32(253), i32(29775))
+	m.___assert_fail(i32(56304), i32(51654), i32(253), i32(29775))
 	panic("unreachable")
 }
 func (m *Module) _createNilObject(v0 int32) int32 {
 	var v1, v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v1 = t1
@@ -3685,14 +3685,14 @@ func (m *Module) _createNilObject(v0 int32) int32 {
 l0:
 	return v1
 l1:
-	m.___assert_fail(i32(56246), i32(51596), i32(271), i32(29740))
+	m.___assert_fail(i32(56304), i32(51654), i32(271), i32(29740))
 	panic("unreachable")
 }
 func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(48))
 		mem = m.memory
 		v2 = t1
@@ -3728,14 +3728,14 @@ func (m *Module) _createBoolObject(v0, v1 int32) int32 {
 l0:
 	return v2
 l1:
-	m.___assert_fail(i32(56246), i32(51596), i32(291), i32(29723))
+	m.___assert_fail(i32(56304), i32(51654), i32(291), i32(29723))
 	panic("unreachable")
 }
 func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 	var v1, v2, v3, v4 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+		t0 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 		t1 := m.t0[uint(t0)].(func(int32, int32) int32)(i32(1), i32(184))
 		mem = m.memory
 		v1 = t1
@@ -3751,7 +3751,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 			if v2 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 			t5 := m.t0[uint(t4)].(func(int32, int32) int32)(i32(9), i32(4))
 			mem = m.memory
 			t6 := v1
@@ -3767,7 +3767,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				}
 			l3:
 				{
-					t8 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+					t8 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 					t9 := m.t0[uint(t8)].(func(int32, int32) int32)(i32(1), i32(32))
 					mem = m.memory
 					v3 = t9
@@ -3827,7 +3827,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					goto l6
 				}
 				t19 := int32(load32(mem, uint32(v2)))
-				t20 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+				t20 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 				m.t0[uint(t20)].(func(int32))(t19)
 				mem = m.memory
 				{
@@ -3841,7 +3841,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 					{
 						t22 := int32(load32(mem, uint64(uint32(v1))+160))
 						t23 := int32(load32(mem, uint32(t22+v2)))
-						t24 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+						t24 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 						m.t0[uint(t24)].(func(int32))(t23)
 						mem = m.memory
 						v2 = v2 + i32(4)
@@ -3857,7 +3857,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 				v2 = t26
 			}
 		l6:
-			t27 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t27 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t27)].(func(int32))(v2)
 			mem = m.memory
 		}
@@ -3865,7 +3865,7 @@ func (m *Module) _redisReaderCreateWithFunctions(v0 int32) int32 {
 		t28 := int32(load32(mem, uint64(uint32(v1))+132))
 		m._sdsfree(t28)
 		mem = m.memory
-		t29 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t29 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t29)].(func(int32))(v1)
 	}
 l0:
@@ -3910,7 +3910,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					goto l3
 				}
 				t5 := int32(load32(mem, uint32(v1)))
-				t6 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+				t6 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 				m.t0[uint(t6)].(func(int32))(t5)
 				mem = m.memory
 				{
@@ -3924,7 +3924,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 					{
 						t8 := int32(load32(mem, uint64(uint32(v0))+160))
 						t9 := int32(load32(mem, uint32(t8+v1)))
-						t10 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+						t10 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 						m.t0[uint(t10)].(func(int32))(t9)
 						mem = m.memory
 						v1 = v1 + i32(4)
@@ -3940,7 +3940,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 				v1 = t12
 			}
 		l3:
-			t13 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t13 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t13)].(func(int32))(v1)
 			mem = m.memory
 		}
@@ -3948,7 +3948,7 @@ func (m *Module) _redisReaderFree(v0 int32) {
 		t14 := int32(load32(mem, uint64(uint32(v0))+132))
 		m._sdsfree(t14)
 		mem = m.memory
-		t15 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t15 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t15)].(func(int32))(v0)
 	}
 }
@@ -4229,7 +4229,7 @@ l0:
 												goto l34
 											}
 										l31:
-											m.___assert_fail(i32(56042), i32(51760), i32(649), i32(41427))
+											m.___assert_fail(i32(56100), i32(51818), i32(649), i32(41427))
 											mem = m.memory
 											panic("unreachable")
 										}
@@ -4296,37 +4296,37 @@ l0:
 													fallthrough
 												case 27:
 													store32(mem, uint64(uint32(v2))+48, uint32(v5))
-													_ = m._snprintf(v2+i32(392), i32(8), i32(74256), v2+i32(48))
+													_ = m._snprintf(v2+i32(392), i32(8), i32(74314), v2+i32(48))
 													mem = m.memory
 													goto l28
 												case 3:
-													t17 := int32(mem[uint64(uint32(i32(0)))+74097])
+													t17 := int32(mem[uint64(uint32(i32(0)))+74155])
 													mem[uint32(v2+i32(396))] = byte(t17)
-													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74093))
+													t18 := int32(load32(mem, uint64(uint32(i32(0)))+74151))
 													store32(mem, uint64(uint32(v2))+392, uint32(t18))
 													goto l28
 												case 6:
-													t19 := int32(mem[uint64(uint32(i32(0)))+74092])
+													t19 := int32(mem[uint64(uint32(i32(0)))+74150])
 													mem[uint32(v2+i32(396))] = byte(t19)
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74088))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+74146))
 													store32(mem, uint64(uint32(v2))+392, uint32(t20))
 													goto l28
 												case 2:
-													t21 := int32(mem[uint64(uint32(i32(0)))+74008])
+													t21 := int32(mem[uint64(uint32(i32(0)))+74066])
 													mem[uint32(v2+i32(396))] = byte(t21)
-													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74004))
+													t22 := int32(load32(mem, uint64(uint32(i32(0)))+74062))
 													store32(mem, uint64(uint32(v2))+392, uint32(t22))
 													goto l28
 												case 0:
-													t23 := int32(mem[uint64(uint32(i32(0)))+74276])
+													t23 := int32(mem[uint64(uint32(i32(0)))+74334])
 													mem[uint32(v2+i32(396))] = byte(t23)
-													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74272))
+													t24 := int32(load32(mem, uint64(uint32(i32(0)))+74330))
 													store32(mem, uint64(uint32(v2))+392, uint32(t24))
 													goto l28
 												case 1:
-													t25 := int32(mem[uint64(uint32(i32(0)))+74271])
+													t25 := int32(mem[uint64(uint32(i32(0)))+74329])
 													mem[uint32(v2+i32(396))] = byte(t25)
-													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74267))
+													t26 := int32(load32(mem, uint64(uint32(i32(0)))+74325))
 													store32(mem, uint64(uint32(v2))+392, uint32(t26))
 													goto l28
 												}
@@ -4335,12 +4335,12 @@ l0:
 													goto l29
 												}
 												store32(mem, uint64(uint32(v2))+16, uint32(v5))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(74262), v2+i32(16))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74320), v2+i32(16))
 												mem = m.memory
 												goto l28
 											l29:
 												store32(mem, uint64(uint32(v2))+32, uint32(v5&i32(255)))
-												_ = m._snprintf(v2+i32(392), i32(8), i32(73995), v2+i32(32))
+												_ = m._snprintf(v2+i32(392), i32(8), i32(74053), v2+i32(32))
 												mem = m.memory
 											l28:
 												store32(mem, uint32(v2), uint32(v2+i32(392)))
@@ -4645,13 +4645,13 @@ l0:
 												store64(mem, uint64(uint32(v0))+132, uint64(i64(0)))
 												store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 												mem[uint32(v0+i32(29))] = byte(i32(0))
-												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47225))
+												t206 := int64(load64(mem, uint64(uint32(i32(0)))+47283))
 												store64(mem, uint32(v8), uint64(t206))
-												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47233))
+												t207 := int64(load64(mem, uint64(uint32(i32(0)))+47291))
 												store64(mem, uint32(v8+i32(8)), uint64(t207))
-												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47241))
+												t208 := int64(load64(mem, uint64(uint32(i32(0)))+47299))
 												store64(mem, uint32(v8+i32(16)), uint64(t208))
-												t209 := int32(mem[uint64(uint32(i32(0)))+47249])
+												t209 := int32(mem[uint64(uint32(i32(0)))+47307])
 												mem[uint32(v8+i32(24))] = byte(t209)
 												goto l4
 											case 5:
@@ -4661,7 +4661,7 @@ l0:
 													}
 													t180 := int32(int8(mem[uint32(v17)]))
 													v5 = t180
-													t181 := m._memchr(i32(56478), v5, i32(5))
+													t181 := m._memchr(i32(56536), v5, i32(5))
 													mem = m.memory
 													if t181 != 0 {
 														v15 = i32(8)
@@ -4947,7 +4947,7 @@ l0:
 															v4 = i32(-1)
 															store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 															store32(mem, uint32(v0), uint32(i32(4)))
-															memory_copy(mem, uint32(v8), uint32(i32(65566)), uint32(i32(75)))
+															memory_copy(mem, uint32(v8), uint32(i32(65624)), uint32(i32(75)))
 															mem[uint64(uint32(v0))+79] = byte(i32(0))
 															goto l50
 														}
@@ -5050,7 +5050,7 @@ l0:
 														v21 = int64(v17)
 														if t116 != v21 {
 															if v20 <= v21 {
-																m.___assert_fail(i32(30420), i32(51760), i32(259), i32(42181))
+																m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
 																mem = m.memory
 																panic("unreachable")
 															}
@@ -5103,13 +5103,13 @@ l0:
 											v4 = i32(-1)
 											store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 											mem[uint64(uint32(v0))+35] = byte(i32(0))
-											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47315))
+											t82 := int64(load64(mem, uint64(uint32(i32(0)))+47373))
 											store64(mem, uint32(v8), uint64(t82))
-											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47323))
+											t83 := int64(load64(mem, uint64(uint32(i32(0)))+47381))
 											store64(mem, uint32(v9), uint64(t83))
-											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47331))
+											t84 := int64(load64(mem, uint64(uint32(i32(0)))+47389))
 											store64(mem, uint32(v11), uint64(t84))
-											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47338))
+											t85 := int64(load64(mem, uint64(uint32(i32(0)))+47396))
 											store64(mem, uint32(v12), uint64(t85))
 											goto l50
 										}
@@ -5180,7 +5180,7 @@ l0:
 										}
 										t119 := v3
 										v4 = v5 + i32(9)
-										t120 := int32(load32(mem, uint64(uint32(i32(87952)))+8))
+										t120 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
 										t121 := m.t0[uint(t120)].(func(int32, int32) int32)(t119, v4<<2)
 										mem = m.memory
 										v3 = t121
@@ -5194,7 +5194,7 @@ l0:
 										}
 									l73:
 										{
-											t123 := int32(load32(mem, uint64(uint32(i32(87952)))+4))
+											t123 := int32(load32(mem, uint64(uint32(i32(88016)))+4))
 											t124 := m.t0[uint(t123)].(func(int32, int32) int32)(i32(1), i32(32))
 											mem = m.memory
 											v3 = t124
@@ -5396,13 +5396,13 @@ l0:
 								v4 = i32(-1)
 								store32(mem, uint64(uint32(v0))+168, uint32(i32(-1)))
 								mem[uint64(uint32(v0))+34] = byte(i32(0))
-								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47284))
+								t161 := int64(load64(mem, uint64(uint32(i32(0)))+47342))
 								store64(mem, uint32(v8), uint64(t161))
-								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47292))
+								t162 := int64(load64(mem, uint64(uint32(i32(0)))+47350))
 								store64(mem, uint32(v9), uint64(t162))
-								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47300))
+								t163 := int64(load64(mem, uint64(uint32(i32(0)))+47358))
 								store64(mem, uint32(v11), uint64(t163))
-								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47306))
+								t164 := int64(load64(mem, uint64(uint32(i32(0)))+47364))
 								store64(mem, uint32(v13), uint64(t164))
 								goto l50
 							}
@@ -5503,7 +5503,7 @@ l0:
 						}
 						goto l88
 					l67:
-						m.___assert_fail(i32(56118), i32(51760), i32(254), i32(42181))
+						m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
 						mem = m.memory
 						panic("unreachable")
 					l39:
@@ -5668,7 +5668,7 @@ l0:
 				goto l88
 			l114:
 				if v20 <= v21 {
-					m.___assert_fail(i32(30420), i32(51760), i32(259), i32(42181))
+					m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
 					panic("unreachable")
 				}
 				store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5773,7 +5773,7 @@ l1:
 	m.___stack_pointer = v2 + i32(400)
 	return v3
 l113:
-	m.___assert_fail(i32(56118), i32(51760), i32(254), i32(42181))
+	m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
 	panic("unreachable")
 }
 func (m *Module) _string2ll(v0, v1, v2 int32) int32 {
@@ -5949,7 +5949,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 		return
 	l3:
 		if v5 <= v6 {
-			m.___assert_fail(i32(30420), i32(51760), i32(259), i32(42181))
+			m.___assert_fail(i32(30420), i32(51818), i32(259), i32(42181))
 			panic("unreachable")
 		}
 		store64(mem, uint64(uint32(v4))+8, uint64(i64(-1)))
@@ -5958,7 +5958,7 @@ func (m *Module) _moveToNextTask(v0 int32) {
 	}
 	return
 l2:
-	m.___assert_fail(i32(56118), i32(51760), i32(254), i32(42181))
+	m.___assert_fail(i32(56176), i32(51818), i32(254), i32(42181))
 	panic("unreachable")
 }
 func (m *Module) ___redisReaderSetError(v0, v1, v2 int32) {
@@ -6043,14 +6043,14 @@ l0:
 			p4 = t3
 		}
 		v3 = p4
-		t5 := int32(load32(mem, uint32(v3<<2+i32(74868))))
+		t5 := int32(load32(mem, uint32(v3<<2+i32(74928))))
 		v4 = t5
 		v5 = t2 + v4 + i32(1)
 		if uint32(v5) <= uint32(v1) {
 			goto l1
 		}
 		v2 = i32(0)
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 		t7 := m.t0[uint(t6)].(func(int32) int32)(v5)
 		mem = m.memory
 		v6 = t7
@@ -6111,7 +6111,7 @@ func (m *Module) _sdsempty() int32 {
 	var v0, v1 int32
 	v0 = i32(0)
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+87952))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88016))
 		t1 := m.t0[uint(t0)].(func(int32) int32)(i32(4))
 		v1 = t1
 		if v1 == 0 {
@@ -6137,11 +6137,11 @@ func (m *Module) _sdsfree(v0 int32) {
 			if uint32(v2) > uint32(i32(4)) {
 				goto l1
 			}
-			t1 := int32(load32(mem, uint32(v2<<2+i32(74888))))
+			t1 := int32(load32(mem, uint32(v2<<2+i32(74948))))
 			v1 = t1
 		}
 	l1:
-		t2 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+		t2 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 		m.t0[uint(t2)].(func(int32))(v0 + v1)
 	}
 }
@@ -6236,7 +6236,7 @@ l4:
 			if uint32(v4) > uint32(i32(4)) {
 				goto l12
 			}
-			t13 := int32(load32(mem, uint32(v4<<2+i32(74888))))
+			t13 := int32(load32(mem, uint32(v4<<2+i32(74948))))
 			v5 = t13
 		}
 	l12:
@@ -6307,7 +6307,7 @@ l4:
 				if v4 != v9 {
 					goto l19
 				}
-				t17 := int32(load32(mem, uint64(uint32(i32(87952)))+8))
+				t17 := int32(load32(mem, uint64(uint32(i32(88016)))+8))
 				t18 := m.t0[uint(t17)].(func(int32, int32) int32)(v1, v10)
 				mem = m.memory
 				v0 = t18
@@ -6321,7 +6321,7 @@ l4:
 			}
 		l19:
 			v3 = i32(0)
-			t20 := int32(load32(mem, uint64(uint32(i32(0)))+87952))
+			t20 := int32(load32(mem, uint64(uint32(i32(0)))+88016))
 			t21 := m.t0[uint(t20)].(func(int32) int32)(v10)
 			mem = m.memory
 			v4 = t21
@@ -6330,7 +6330,7 @@ l4:
 			}
 			v3 = v4 + v7
 			memory_copy(mem, uint32(v3), uint32(v0), uint32(v2+i32(1)))
-			t22 := int32(load32(mem, uint64(uint32(i32(87952)))+16))
+			t22 := int32(load32(mem, uint64(uint32(i32(88016)))+16))
 			m.t0[uint(t22)].(func(int32))(v1)
 			mem = m.memory
 			mem[uint32(v3+i32(-1))] = byte(v9)
@@ -7011,7 +7011,7 @@ l15:
 					goto l0
 				}
 				store32(mem, uint64(uint32(v3))+64, uint32(v8))
-				t3 := m._rlk_append(v1, v2, i32(71208), v3+i32(64))
+				t3 := m._rlk_append(v1, v2, i32(71266), v3+i32(64))
 				mem = m.memory
 				if t3 == 0 {
 					goto l2
@@ -7062,9 +7062,9 @@ l15:
 					if v15 == 0 {
 						goto l5
 					}
-					p12 := i32(74656)
+					p12 := i32(74714)
 					if v10 == i32(6) {
-						p12 = i32(74643)
+						p12 = i32(74701)
 					}
 					v19 = p12
 					v20 = v13 + i32(32)
@@ -7081,7 +7081,7 @@ l15:
 						t14 := int32(load32(mem, uint32(v10)))
 						store32(mem, uint64(uint32(v3))+52, uint32(t14))
 						t16 := v3
-						p15 := i32(74448)
+						p15 := i32(74506)
 						if v8 != 0 {
 							p15 = v19
 						}
@@ -7276,7 +7276,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 		{
 			t2 := int32(load32(mem, uint64(uint32(v8))+76))
 			v4 = t2
-			p3 := i32(75436)
+			p3 := i32(75500)
 			if v4 != 0 {
 				p3 = v4
 			}
@@ -7488,9 +7488,9 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 			store64(mem, uint64(uint32(v4))+184, uint64(t58))
 			v3 = v4 + i32(280)
 			t60 := v3
-			p59 := i32(75448)
+			p59 := i32(75512)
 			if v12 != 0 {
-				p59 = i32(75500)
+				p59 = i32(75564)
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4))
 			t62 := int64(load64(mem, uint64(uint32(v8))+168))
@@ -7664,7 +7664,7 @@ func (m *Module) _create(v0, v1, v2, v3, v4, v5, v6, v7 int32) int32 {
 				goto l18
 			}
 			store32(mem, uint32(v8), uint32(v8+i32(176)))
-			m._rlk_warn(v4+i32(57168), i32(6), i64(0), i32(74866), i32(36275), v8)
+			m._rlk_warn(v4+i32(57168), i32(6), i64(0), i32(74924), i32(36275), v8)
 			mem = m.memory
 		}
 	l18:
@@ -8274,7 +8274,7 @@ func (m *Module) _redlock_client_close(v0, v1, v2 int32) int32 {
 			{
 				t0 := int32(mem[uint32(v0+i32(77626))])
 				if t0 != 0 {
-					m.___assert_fail(i32(74098), i32(51666), i32(186), i32(44108))
+					m.___assert_fail(i32(74156), i32(51724), i32(186), i32(44108))
 					mem = m.memory
 					panic("unreachable")
 				}
@@ -8714,9 +8714,9 @@ l0:
 					store32(mem, uint64(uint32(v5))+36, uint32(v7))
 					store32(mem, uint64(uint32(v5))+32, uint32(v9))
 					t61 := v5
-					p60 := i32(74866)
+					p60 := i32(74924)
 					if uint32(v10) < uint32(v13) {
-						p60 = i32(46985)
+						p60 = i32(47043)
 					}
 					store32(mem, uint64(uint32(t61))+40, uint32(p60))
 					t62 := m._rlk_error(v4, i32(-1), i32(34481), v5+i32(32))
@@ -8834,7 +8834,7 @@ l0:
 					v9 = v5 + i32(48) + v8<<2
 					store32(mem, uint32(v9), uint32(v14))
 					v6 = i32(0)
-					t75 := m._strcspn(v14, i32(74862))
+					t75 := m._strcspn(v14, i32(74920))
 					mem = m.memory
 					v10 = v14 + t75
 					mem[uint32(v10)] = byte(i32(0))
@@ -9084,7 +9084,7 @@ func (m *Module) _rlk_credentials_files_change(v0, v1, v2, v3, v4 int32) int32 {
 						l8:
 							{
 								{
-									t9 := m._strcspn(v8, i32(74862))
+									t9 := m._strcspn(v8, i32(74920))
 									mem = m.memory
 									v7 = t9
 									if v7 != v13 {
@@ -9340,7 +9340,7 @@ func (m *Module) _rlk_drain_strerror(v0, v1 int32) int32 {
 		if t1 != 0 {
 			goto l0
 		}
-		return i32(50440)
+		return i32(50498)
 	}
 l0:
 	t2 := m._redlock_strerror(v1)
@@ -9408,7 +9408,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		v2 = i32(74912)
+		v2 = i32(74976)
 		v1 = i32(42217)
 	l2:
 		{
@@ -9423,7 +9423,7 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 				goto l2
 			}
 		}
-		v2 = i32(75240)
+		v2 = i32(75304)
 	l1:
 		t3 := int32(load32(m.memory, uint64(uint32(v2))+4))
 		v1 = t3
@@ -9448,51 +9448,51 @@ func (m *Module) _rlk_error_code_from_text(v0 int32) int32 {
 		if v1 != i32(1) {
 			goto l0
 		}
-		v2 = i32(75248)
+		v2 = i32(75312)
 		{
-			t6 := m._strstr(v0, i32(50013))
+			t6 := m._strstr(v0, i32(50071))
 			if t6 != 0 {
 				goto l5
 			}
-			v2 = i32(75256)
-			t7 := m._strstr(v0, i32(49994))
+			v2 = i32(75320)
+			t7 := m._strstr(v0, i32(50052))
 			if t7 != 0 {
 				goto l5
 			}
-			v2 = i32(75264)
-			t8 := m._strstr(v0, i32(46973))
+			v2 = i32(75328)
+			t8 := m._strstr(v0, i32(47031))
 			if t8 != 0 {
 				goto l5
 			}
-			v2 = i32(75272)
-			t9 := m._strstr(v0, i32(50765))
+			v2 = i32(75336)
+			t9 := m._strstr(v0, i32(50823))
 			if t9 != 0 {
 				goto l5
 			}
-			v2 = i32(75280)
-			t10 := m._strstr(v0, i32(47158))
+			v2 = i32(75344)
+			t10 := m._strstr(v0, i32(47216))
 			if t10 != 0 {
 				goto l5
 			}
-			v2 = i32(75288)
+			v2 = i32(75352)
 			t11 := m._strstr(v0, i32(27673))
 			if t11 != 0 {
 				goto l5
 			}
-			v2 = i32(75296)
+			v2 = i32(75360)
 			t12 := m._strstr(v0, i32(33091))
 			if t12 != 0 {
 				goto l5
 			}
-			v2 = i32(75304)
-			t13 := m._strstr(v0, i32(50343))
+			v2 = i32(75368)
+			t13 := m._strstr(v0, i32(50401))
 			if t13 != 0 {
 				goto l5
 			}
-			t14 := m._strstr(v0, i32(49804))
-			p15 := i32(75320)
+			t14 := m._strstr(v0, i32(49862))
+			p15 := i32(75384)
 			if t14 != 0 {
-				p15 = i32(75312)
+				p15 = i32(75376)
 			}
 			v2 = p15
 		}
@@ -9658,14 +9658,14 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			if v7 == 0 {
 				goto l10
 			}
-			t22 := m._strcspn(v7, i32(74862))
+			t22 := m._strcspn(v7, i32(74920))
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74640), v7, t22)
+			m._finish(v0, v2+i32(24), i32(74698), v7, t22)
 			mem = m.memory
 			goto l0
 		}
 	l10:
-		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(75332))))
+		t23 := int32(load32(mem, uint32(v6*i32(12)+i32(75396))))
 		v7 = t23
 		{
 			{
@@ -9910,7 +9910,7 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 		l25:
 			t62 := m._strlen(v7)
 			mem = m.memory
-			m._finish(v0, v2+i32(24), i32(74461), v7, t62)
+			m._finish(v0, v2+i32(24), i32(74519), v7, t62)
 			mem = m.memory
 			goto l0
 		}
@@ -9927,9 +9927,9 @@ func (m *Module) _rlk_explain_nodes(v0, v1 int32) {
 			mem = m.memory
 		}
 	l30:
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(74866)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(74924)))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(0)))
-		store32(mem, uint32(v2), uint32(i32(74866)))
+		store32(mem, uint32(v2), uint32(i32(74924)))
 		_ = m._rlk_append(v5, i32(1024), i32(34205), v2)
 	}
 l0:
@@ -10016,9 +10016,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 					if t2&i32(192) == i32(128) {
 						goto l5
 					}
-					t3 := int32(load32(mem, uint64(uint32(i32(0)))+73888))
+					t3 := int32(load32(mem, uint64(uint32(i32(0)))+73946))
 					store32(mem, uint32(v6+i32(3)), uint32(t3))
-					t4 := int32(load32(mem, uint64(uint32(i32(0)))+73885))
+					t4 := int32(load32(mem, uint64(uint32(i32(0)))+73943))
 					store32(mem, uint32(v6), uint32(t4))
 					v8 = v0 + i32(10)
 					v7 = v3
@@ -10041,9 +10041,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 			}
 		l3:
 			v3 = i32(0)
-			t6 := int32(load32(mem, uint64(uint32(i32(0)))+73888))
+			t6 := int32(load32(mem, uint64(uint32(i32(0)))+73946))
 			store32(mem, uint32(v6+i32(3)), uint32(t6))
-			t7 := int32(load32(mem, uint64(uint32(i32(0)))+73885))
+			t7 := int32(load32(mem, uint64(uint32(i32(0)))+73943))
 			store32(mem, uint32(v6), uint32(t7))
 			v8 = v0 + i32(10)
 			if v7 == 0 {
@@ -10079,9 +10079,9 @@ func (m *Module) _rlk_explain_as(v0, v1, v2, v3, v4 int32) {
 		v3 = v7
 	l8:
 		t12 := v8
-		p11 := i32(74639)
+		p11 := i32(74697)
 		if uint32(v3) < uint32(v2) {
-			p11 = i32(74636)
+			p11 = i32(74694)
 		}
 		_ = m._strcpy(t12, p11)
 		mem = m.memory
@@ -10153,285 +10153,312 @@ l0:
 		if v0 == 0 {
 			goto l2
 		}
-		m._rlk_explain_as(v0, v2, v3, v4, i32(74866))
+		m._rlk_explain_as(v0, v2, v3, v4, i32(74924))
 		mem = m.memory
 		t8 := int32(load32(mem, uint32(v0)))
 		v2 = t8
-		switch v7 {
-		case 1:
-			t9 := m._redlock_strerror(i32(-8))
-			mem = m.memory
-			store32(mem, uint64(uint32(v6))+64, uint32(t9))
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(64))
-			mem = m.memory
-			goto l6
-		default:
-			v1 = v0 + i32(4)
-			v3 = i32(40412)
-			switch v2 + i32(7) {
-			case 7:
-				goto l9
-			default:
-				t11 := m._redlock_strerror(v2)
+		{
+			switch v7 {
+			case 1:
+				t9 := m._redlock_strerror(i32(-8))
 				mem = m.memory
-				v3 = t11
-				goto l9
-			case 0:
-				v3 = i32(27441)
-			}
-		l9:
-			store32(mem, uint64(uint32(v6))+48, uint32(v3))
-			t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75328))))
-			store32(mem, uint64(uint32(v6))+52, uint32(t12))
-			_ = m._rlk_append(v1, i32(1024), i32(35456), v6+i32(48))
-			mem = m.memory
-			goto l6
-		case 0:
-			{
-				{
-					if v5 == 0 {
-						goto l10
-					}
-					if v2 != 0 {
-						goto l10
-					}
-					t14 := int64(load64(mem, uint64(uint32(v5))+32))
-					v9 = t14
-					if v9 == 0 {
-						goto l11
-					}
-					store64(mem, uint64(uint32(v6))+96, uint64(v9))
-					_ = m._rlk_append(v0+i32(4), i32(1024), i32(31696), v6+i32(96))
-					mem = m.memory
+				store32(mem, uint64(uint32(v6))+64, uint32(t9))
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(64))
+				mem = m.memory
+				if v5 != 0 {
 					goto l6
 				}
+				goto l7
+			default:
+				v1 = v0 + i32(4)
+				v3 = i32(40412)
+				switch v2 + i32(7) {
+				case 7:
+					goto l10
+				default:
+					t11 := m._redlock_strerror(v2)
+					mem = m.memory
+					v3 = t11
+					goto l10
+				case 0:
+					v3 = i32(27441)
+				}
 			l10:
-				if v5 == 0 {
-					goto l11
-				}
-				if v2 != i32(-5) {
-					goto l11
-				}
-				t16 := int32(load32(mem, uint32(v5)))
-				if t16 == 0 {
-					goto l11
-				}
-				t17 := int32(load32(mem, uint64(uint32(v5))+88))
-				if t17 != i32(-4) {
-					goto l11
-				}
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(29124), i32(0))
+				store32(mem, uint64(uint32(v6))+48, uint32(v3))
+				t12 := int32(load32(mem, uint32(v7*i32(12)+i32(75392))))
+				store32(mem, uint64(uint32(v6))+52, uint32(t12))
+				_ = m._rlk_append(v1, i32(1024), i32(35456), v6+i32(48))
 				mem = m.memory
-				goto l6
+				if v5 != 0 {
+					goto l6
+				}
+				goto l7
+			case 0:
+				{
+					{
+						if v5 == 0 {
+							goto l11
+						}
+						if v2 != 0 {
+							goto l11
+						}
+						t14 := int64(load64(mem, uint64(uint32(v5))+32))
+						v9 = t14
+						if v9 == 0 {
+							goto l12
+						}
+						store64(mem, uint64(uint32(v6))+96, uint64(v9))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(31696), v6+i32(96))
+						mem = m.memory
+						if v5 != 0 {
+							goto l6
+						}
+						goto l7
+					}
+				l11:
+					switch v2 + i32(6) {
+					default:
+						goto l12
+					case 1:
+						if v5 == 0 {
+							goto l12
+						}
+						t16 := int32(load32(mem, uint32(v5)))
+						if t16 == 0 {
+							goto l12
+						}
+						v3 = i32(29124)
+						t17 := int32(load32(mem, uint64(uint32(v5))+88))
+						if t17 != i32(-4) {
+							goto l12
+						}
+						goto l15
+					case 0:
+						if v5 == 0 {
+							goto l12
+						}
+						t18 := int32(load32(mem, uint32(v5)))
+						if t18 == 0 {
+							goto l12
+						}
+						v3 = i32(46263)
+						t19 := int32(load32(mem, uint64(uint32(v5))+88))
+						if t19 == i32(-4) {
+							goto l15
+						}
+					}
+				l12:
+					t20 := m._rlk_drain_strerror(v1, v2)
+					mem = m.memory
+					store32(mem, uint64(uint32(v6))+80, uint32(t20))
+					_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(80))
+					mem = m.memory
+					if v5 == 0 {
+						goto l7
+					}
+					goto l6
+				}
+			l15:
+				_ = m._rlk_append(v0+i32(4), i32(1024), v3, i32(0))
+				mem = m.memory
 			}
-		l11:
-			t19 := m._rlk_drain_strerror(v1, v2)
-			mem = m.memory
-			store32(mem, uint64(uint32(v6))+80, uint32(t19))
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(36275), v6+i32(80))
-			mem = m.memory
-		}
-	l6:
-		{
-			if v5 == 0 {
-				goto l12
-			}
-			t21 := int32(load32(mem, uint32(v5)))
-			v10 = t21
+		l6:
+			t23 := int32(load32(mem, uint32(v5)))
+			v10 = t23
 			if v10 == 0 {
-				goto l12
+				goto l7
 			}
 			if v4 == i32(-5) {
-				goto l13
+				goto l16
 			}
 			if uint32(v7+i32(-3)) > uint32(i32(1)) {
-				goto l12
+				goto l7
 			}
-		l13:
-			t22 := int32(load32(mem, uint32(v0)))
-			v11 = t22
+		l16:
+			t24 := int32(load32(mem, uint32(v0)))
+			v11 = t24
 			v12 = i32(0)
 			v2 = i32(24)
 			v13 = i32(74304)
 			v3 = i32(1)
-			t23 := int32(load32(mem, uint64(uint32(v5))+80))
-			v14 = t23
+			t25 := int32(load32(mem, uint64(uint32(v5))+80))
+			v14 = t25
 			v15 = v14
 			v8 = i32(0)
-		l17:
+		l20:
 			{
-				t24 := int32(load32(mem, uint64(uint32(v5))+8))
-				v1 = t24
+				t26 := int32(load32(mem, uint64(uint32(v5))+8))
+				v1 = t26
 				v16 = v1 + v2
-				t25 := int32(load32(mem, uint32(v16+i32(-20))))
-				var p26 int32
-				if t25 == i32(7) {
-					p26 = 1
+				t27 := int32(load32(mem, uint32(v16+i32(-20))))
+				var p28 int32
+				if t27 == i32(7) {
+					p28 = 1
 				}
-				v17 = p26
+				v17 = p28
 				{
 					{
 						v18 = v1 + i32(-73280)
 						if v18 == 0 {
-							goto l14
+							goto l17
 						}
 						if v1+i32(4224) != v15 {
-							goto l14
+							goto l17
 						}
-						t27 := int32(load32(mem, uint32(v18+v13)))
-						v1 = t27
-						goto l15
+						t29 := int32(load32(mem, uint32(v18+v13)))
+						v1 = t29
+						goto l18
 					}
-				l14:
-					t28 := int32(load32(mem, uint32(v16)))
-					t29 := m._rlk_error_code_from_text(t28)
+				l17:
+					t30 := int32(load32(mem, uint32(v16)))
+					t31 := m._rlk_error_code_from_text(t30)
 					mem = m.memory
-					v1 = t29
-					t30 := int32(load32(mem, uint32(v5)))
-					v10 = t30
+					v1 = t31
+					t32 := int32(load32(mem, uint32(v5)))
+					v10 = t32
 				}
-			l15:
+			l18:
 				v12 = v12 | v17
-				t31 := v8
-				var p32 int32
+				t33 := v8
+				var p34 int32
 				if v1 == i32(55) {
-					p32 = 1
+					p34 = 1
 				}
-				v8 = t31 | p32
+				v8 = t33 | p34
 				{
 					if uint32(v3) >= uint32(v10) {
-						goto l16
+						goto l19
 					}
 					v13 = v13 + i32(4)
 					v3 = v3 + i32(1)
 					v2 = v2 + i32(32)
-					t33 := int32(load32(mem, uint64(uint32(v5))+80))
-					v15 = t33
-					goto l17
+					t35 := int32(load32(mem, uint64(uint32(v5))+80))
+					v15 = t35
+					goto l20
 				}
-			l16:
+			l19:
 			}
 			{
 				{
-					t34 := int32(load32(mem, uint64(uint32(v5))+76))
-					v13 = t34
+					t36 := int32(load32(mem, uint64(uint32(v5))+76))
+					v13 = t36
 					if v13 == 0 {
-						goto l18
+						goto l21
 					}
 					v17 = v13 & i32(1)
 					if v13 != i32(1) {
-						goto l19
+						goto l22
 					}
 					v3 = i32(0)
-					goto l20
-				l19:
+					goto l23
+				l22:
 					v1 = v13 & i32(-2)
 					v3 = i32(0)
 					v2 = v14
-				l21:
+				l24:
 					{
-						t35 := int32(load32(mem, uint32(v2+i32(4))))
-						t36 := int32(load32(mem, uint32(v2)))
-						t37 := v8
-						var p38 int32
-						if uint32(t35) > uint32(int32(uint32(t36)>>1)+i32(1)) {
-							p38 = 1
+						t37 := int32(load32(mem, uint32(v2+i32(4))))
+						t38 := int32(load32(mem, uint32(v2)))
+						t39 := v8
+						var p40 int32
+						if uint32(t37) > uint32(int32(uint32(t38)>>1)+i32(1)) {
+							p40 = 1
 						}
-						t39 := int32(load32(mem, uint32(v2+i32(20))))
-						t40 := int32(load32(mem, uint32(v2+i32(16))))
-						t41 := t37 | p38
-						var p42 int32
-						if uint32(t39) > uint32(int32(uint32(t40)>>1)+i32(1)) {
-							p42 = 1
+						t41 := int32(load32(mem, uint32(v2+i32(20))))
+						t42 := int32(load32(mem, uint32(v2+i32(16))))
+						t43 := t39 | p40
+						var p44 int32
+						if uint32(t41) > uint32(int32(uint32(t42)>>1)+i32(1)) {
+							p44 = 1
 						}
-						v8 = t41 | p42
+						v8 = t43 | p44
 						v2 = v2 + i32(32)
-						t43 := v1
+						t45 := v1
 						v3 = v3 + i32(2)
-						if t43 != v3 {
-							goto l21
+						if t45 != v3 {
+							goto l24
 						}
 					}
-				l20:
+				l23:
 					{
 						if v17 == 0 {
-							goto l22
+							goto l25
 						}
-						t44 := v8
+						t46 := v8
 						v2 = v14 + v3<<4
-						t45 := int32(load32(mem, uint64(uint32(v2))+4))
-						t46 := int32(load32(mem, uint32(v2)))
-						var p47 int32
-						if uint32(t45) > uint32(int32(uint32(t46)>>1)+i32(1)) {
-							p47 = 1
+						t47 := int32(load32(mem, uint64(uint32(v2))+4))
+						t48 := int32(load32(mem, uint32(v2)))
+						var p49 int32
+						if uint32(t47) > uint32(int32(uint32(t48)>>1)+i32(1)) {
+							p49 = 1
 						}
-						v8 = t44 | p47
+						v8 = t46 | p49
 					}
-				l22:
+				l25:
 					{
 						if v11 != i32(-5) {
-							goto l23
+							goto l26
 						}
 						if v13 != i32(2) {
-							goto l23
+							goto l26
 						}
-						t48 := int32(load32(mem, uint32(v14+i32(24))))
-						v2 = t48
-						t49 := int32(load32(mem, uint64(uint32(v14))+8))
-						v3 = t49
-						t50 := int64(load64(mem, uint32(v14)))
-						v9 = t50
-						t51 := int64(load64(mem, uint64(uint32(v14))+16))
-						store64(mem, uint32(v6+i32(32)), uint64(t51))
+						t50 := int32(load32(mem, uint32(v14+i32(24))))
+						v2 = t50
+						t51 := int32(load32(mem, uint64(uint32(v14))+8))
+						v3 = t51
+						t52 := int64(load64(mem, uint32(v14)))
+						v9 = t52
+						t53 := int64(load64(mem, uint64(uint32(v14))+16))
+						store64(mem, uint32(v6+i32(32)), uint64(t53))
 						store64(mem, uint64(uint32(v6))+20, uint64(v9))
 						store32(mem, uint64(uint32(v6))+28, uint32(v2))
 						store32(mem, uint64(uint32(v6))+16, uint32(v3))
-						_ = m._rlk_append(v0+i32(4), i32(1024), i32(65805), v6+i32(16))
+						_ = m._rlk_append(v0+i32(4), i32(1024), i32(65863), v6+i32(16))
 						mem = m.memory
 						if v8&i32(1) != 0 {
-							goto l24
+							goto l27
 						}
-						goto l25
+						goto l28
 					}
-				l23:
+				l26:
 					if v8&i32(1) == 0 {
-						goto l25
+						goto l28
 					}
-					goto l24
+					goto l27
 				}
-			l18:
+			l21:
 				if v8&i32(1) != 0 {
-					goto l24
+					goto l27
 				}
-			l25:
+			l28:
 				;
-				var p53 int32
+				var p55 int32
 				if v11 != i32(-5) {
-					p53 = 1
+					p55 = 1
 				}
-				if (p53|v12)&i32(1) != 0 {
-					goto l12
+				if (p55|v12)&i32(1) != 0 {
+					goto l7
 				}
-				t54 := int32(load32(mem, uint64(uint32(v5))+76))
-				if t54 != i32(1) {
-					goto l12
+				t56 := int32(load32(mem, uint64(uint32(v5))+76))
+				if t56 != i32(1) {
+					goto l7
 				}
-				t55 := int32(load32(mem, uint32(v14)))
-				v2 = t55
+				t57 := int32(load32(mem, uint32(v14)))
+				v2 = t57
 				if uint32(v2) < uint32(i32(2)) {
-					goto l12
+					goto l7
 				}
-				t56 := int32(load32(mem, uint64(uint32(v14))+4))
-				v3 = t56
+				t58 := int32(load32(mem, uint64(uint32(v14))+4))
+				v3 = t58
 				store32(mem, uint64(uint32(v6))+4, uint32(v2))
 				store32(mem, uint32(v6), uint32(v3))
-				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66375), v6)
-				goto l12
+				_ = m._rlk_append(v0+i32(4), i32(1024), i32(66433), v6)
+				goto l7
 			}
-		l24:
-			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66180), i32(0))
+		l27:
+			_ = m._rlk_append(v0+i32(4), i32(1024), i32(66238), i32(0))
 		}
-	l12:
+	l7:
 		if v4|v7 == 0 {
 			goto l2
 		}
@@ -10860,7 +10887,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				goto l2
 			}
 		l1:
-			t9 := m._fopen(i32(48138), i32(44362))
+			t9 := m._fopen(i32(48196), i32(44362))
 			mem = m.memory
 			v5 = t9
 			store32(mem, uint64(uint32(v1))+160, uint32(v4))
@@ -10878,7 +10905,7 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 				}
 				store32(mem, uint64(uint32(v1))+148, uint32(v1+i32(572)))
 				store32(mem, uint64(uint32(v1))+144, uint32(v1+i32(176)))
-				t12 := m._sscanf(v1+i32(576), i32(58984), v1+i32(144))
+				t12 := m._sscanf(v1+i32(576), i32(59042), v1+i32(144))
 				mem = m.memory
 				if t12 != i32(2) {
 					goto l4
@@ -10925,39 +10952,39 @@ func (m *Module) _rlk_identity_write(v0 int32) int32 {
 		t21 := m._getpid()
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+80, uint32(t21))
-		_ = m._snprintf(v1+i32(576), i32(24), i32(49756), v1+i32(80))
+		_ = m._snprintf(v1+i32(576), i32(24), i32(49814), v1+i32(80))
 		mem = m.memory
 		t23 := int32(load32(mem, uint64(uint32(v0))+188))
 		t24 := m.___stpcpy(v3, t23)
 		mem = m.memory
 		v5 = t24
 		store32(mem, uint64(uint32(v1))+64, uint32(i32(27692)))
-		t25 := m._sprintf(v5, i32(58706), v1+i32(64))
+		t25 := m._sprintf(v5, i32(58764), v1+i32(64))
 		mem = m.memory
-		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(65761))
+		t26 := m._rlk_percent_write(v5+t25, v1+i32(304), i32(64), i32(65819))
 		mem = m.memory
 		v5 = t26
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(49765)))
-		t27 := m._sprintf(v5, i32(58706), v1+i32(48))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(49823)))
+		t27 := m._sprintf(v5, i32(58764), v1+i32(48))
 		mem = m.memory
-		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(65761))
+		t28 := m._rlk_percent_write(v5+t27, v1+i32(576), i32(24), i32(65819))
 		mem = m.memory
 		v5 = t28
 		store32(mem, uint64(uint32(v1))+32, uint32(i32(0x999f)))
-		t29 := m._sprintf(v5, i32(58706), v1+i32(32))
+		t29 := m._sprintf(v5, i32(58764), v1+i32(32))
 		mem = m.memory
-		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(65761))
+		t30 := m._rlk_percent_write(v5+t29, v1+i32(256), i32(32), i32(65819))
 		mem = m.memory
 		v5 = t30
 		store32(mem, uint64(uint32(v1))+16, uint32(i32(36380)))
-		t31 := m._sprintf(v5, i32(58706), v1+i32(16))
+		t31 := m._sprintf(v5, i32(58764), v1+i32(16))
 		mem = m.memory
 		t33 := v5 + t31
 		p32 := v1 + i32(176)
 		if v2 != 0 {
 			p32 = v2
 		}
-		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(65761))
+		t34 := m._rlk_percent_write(t33, p32, i32(64), i32(65819))
 		mem = m.memory
 		v5 = t34
 		store32(mem, uint64(uint32(v1))+4, uint32(v0+i32(72736)))
@@ -11991,7 +12018,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			if t9 == 0 {
 				goto l4
 			}
-			t10 := m._strstr(v14, i32(64726))
+			t10 := m._strstr(v14, i32(64784))
 			mem = m.memory
 			if t10 != 0 {
 				goto l4
@@ -12002,7 +12029,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 				goto l4
 			}
 			store32(mem, uint64(uint32(v5))+64, uint32(v11+i32(1)))
-			t12 := m._rlk_error(v4, i32(-1), i32(64306), v5+i32(64))
+			t12 := m._rlk_error(v4, i32(-1), i32(64364), v5+i32(64))
 			mem = m.memory
 			v6 = t12
 			goto l1
@@ -12235,7 +12262,7 @@ func (m *Module) _rlk_parsed_nodes_read(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		}
 	l23:
-		t48 := m._rlk_error(v4, i32(-1), i32(73150), i32(0))
+		t48 := m._rlk_error(v4, i32(-1), i32(73208), i32(0))
 		v6 = t48
 	}
 l1:
@@ -12327,7 +12354,7 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 						}
 						store32(mem, uint64(uint32(t14))+36, uint32(p13))
 						store32(mem, uint64(uint32(v5))+32, uint32(v3))
-						t15 := m._rlk_error(v4, i32(-1), i32(47897), v5+i32(32))
+						t15 := m._rlk_error(v4, i32(-1), i32(47955), v5+i32(32))
 						mem = m.memory
 						v6 = t15
 						goto l6
@@ -12337,9 +12364,9 @@ func (m *Module) _add_node(v0, v1, v2, v3, v4 int32) int32 {
 				v8 = t4
 				store32(mem, uint32(v5), uint32(i32(32)))
 				t6 := v5
-				p5 := i32(74866)
+				p5 := i32(74924)
 				if uint32(v8) > uint32(i32(1)) {
-					p5 = i32(47555)
+					p5 = i32(47613)
 				}
 				store32(mem, uint64(uint32(t6))+4, uint32(p5))
 				t7 := m._rlk_error(v4, i32(-1), i32(34673), v5)
@@ -12855,7 +12882,7 @@ func (m *Module) _rlk_clock_us() int64 {
 	m.___stack_pointer = v0
 	v1 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85208), v0)
+		t1 := m._clock_gettime(i32(85272), v0)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12884,7 +12911,7 @@ func (m *Module) _now_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85208), v1)
+		t1 := m._clock_gettime(i32(85272), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12905,7 +12932,7 @@ func (m *Module) _wall_us(v0 int32) int64 {
 	m.___stack_pointer = v1
 	v2 = i64(0)
 	{
-		t1 := m._clock_gettime(i32(85204), v1)
+		t1 := m._clock_gettime(i32(85268), v1)
 		if t1 != 0 {
 			goto l0
 		}
@@ -12947,7 +12974,7 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		t3 := v0
 		v3 = v3 + i32(-8)
 		store32(mem, uint64(uint32(t3))+73272, uint32(v3))
-		_ = m._clock_gettime(i32(85204), v2)
+		_ = m._clock_gettime(i32(85268), v2)
 		mem = m.memory
 		v3 = v0 + v3 + i32(72760)
 		{
@@ -12968,52 +12995,52 @@ func (m *Module) _token(v0, v1 int32) int32 {
 		store64(mem, uint32(v1+i32(8)), uint64(t8))
 		mem[uint64(uint32(v1))+32] = byte(i32(0))
 		t9 := int32(mem[uint32(v3)])
-		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(75552))])
+		t10 := int32(mem[uint32(int32(uint32(t9)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+16] = byte(t10)
 		t11 := int32(mem[uint32(v3)])
-		t12 := int32(mem[uint32(t11&i32(15)+i32(75552))])
+		t12 := int32(mem[uint32(t11&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+17] = byte(t12)
 		t13 := int32(mem[uint64(uint32(v3))+1])
-		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(75552))])
+		t14 := int32(mem[uint32(int32(uint32(t13)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+18] = byte(t14)
 		t15 := int32(mem[uint64(uint32(v3))+1])
-		t16 := int32(mem[uint32(t15&i32(15)+i32(75552))])
+		t16 := int32(mem[uint32(t15&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+19] = byte(t16)
 		t17 := int32(mem[uint64(uint32(v3))+2])
-		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(75552))])
+		t18 := int32(mem[uint32(int32(uint32(t17)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+20] = byte(t18)
 		t19 := int32(mem[uint64(uint32(v3))+2])
-		t20 := int32(mem[uint32(t19&i32(15)+i32(75552))])
+		t20 := int32(mem[uint32(t19&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+21] = byte(t20)
 		t21 := int32(mem[uint64(uint32(v3))+3])
-		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(75552))])
+		t22 := int32(mem[uint32(int32(uint32(t21)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+22] = byte(t22)
 		t23 := int32(mem[uint64(uint32(v3))+3])
-		t24 := int32(mem[uint32(t23&i32(15)+i32(75552))])
+		t24 := int32(mem[uint32(t23&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+23] = byte(t24)
 		t25 := int32(mem[uint64(uint32(v3))+4])
-		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(75552))])
+		t26 := int32(mem[uint32(int32(uint32(t25)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+24] = byte(t26)
 		t27 := int32(mem[uint64(uint32(v3))+4])
-		t28 := int32(mem[uint32(t27&i32(15)+i32(75552))])
+		t28 := int32(mem[uint32(t27&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+25] = byte(t28)
 		t29 := int32(mem[uint64(uint32(v3))+5])
-		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(75552))])
+		t30 := int32(mem[uint32(int32(uint32(t29)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+26] = byte(t30)
 		t31 := int32(mem[uint64(uint32(v3))+5])
-		t32 := int32(mem[uint32(t31&i32(15)+i32(75552))])
+		t32 := int32(mem[uint32(t31&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+27] = byte(t32)
 		t33 := int32(mem[uint64(uint32(v3))+6])
-		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(75552))])
+		t34 := int32(mem[uint32(int32(uint32(t33)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+28] = byte(t34)
 		t35 := int32(mem[uint64(uint32(v3))+6])
-		t36 := int32(mem[uint32(t35&i32(15)+i32(75552))])
+		t36 := int32(mem[uint32(t35&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+29] = byte(t36)
 		t37 := int32(mem[uint64(uint32(v3))+7])
-		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(75552))])
+		t38 := int32(mem[uint32(int32(uint32(t37)>>4)+i32(75616))])
 		mem[uint64(uint32(v1))+30] = byte(t38)
 		t39 := int32(mem[uint64(uint32(v3))+7])
-		t40 := int32(mem[uint32(t39&i32(15)+i32(75552))])
+		t40 := int32(mem[uint32(t39&i32(15)+i32(75616))])
 		mem[uint64(uint32(v1))+31] = byte(t40)
 		store64(mem, uint32(v3), uint64(i64(0)))
 		v4 = i32(1)
@@ -13204,7 +13231,7 @@ l8:
 		v16 = t11
 		v17 = v3 + v10
 		v18 = v17 + i32(73304)
-		store32(mem, uint32(v18), uint32(i32(74866)))
+		store32(mem, uint32(v18), uint32(i32(74924)))
 		v19 = v17 + i32(73296)
 		store64(mem, uint32(v19), uint64(v4))
 		store32(mem, uint32(v17+i32(73288)), uint32(v15))
@@ -13531,7 +13558,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		t29 := m._rlk_clock_us()
 		mem = m.memory
 		v6 = t29
-		t30 := int64(load64(mem, uint64(uint32(i32(0)))+75576))
+		t30 := int64(load64(mem, uint64(uint32(i32(0)))+75640))
 		v8 = t30
 		{
 			t31 := int32(load32(mem, uint64(uint32(v5+v2*i32(12808)))+4))
@@ -13569,11 +13596,11 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 					{
 						t43 := int32(load32(mem, uint32(v5+v2*i32(12808)+i32(1676))))
 						if t43 != 0 {
-							t45 := int64(load64(mem, uint64(uint32(i32(0)))+75592))
+							t45 := int64(load64(mem, uint64(uint32(i32(0)))+75656))
 							store64(mem, uint32(v0), uint64(t45))
 							return
 						}
-						t44 := int64(load64(mem, uint64(uint32(i32(0)))+75584))
+						t44 := int64(load64(mem, uint64(uint32(i32(0)))+75648))
 						store64(mem, uint32(v0), uint64(t44))
 						return
 					}
@@ -13625,7 +13652,7 @@ func (m *Module) _why_no_vote(v0, v1, v2, v3, v4 int32) {
 		mem = m.memory
 		return
 	default:
-		store32(mem, uint64(uint32(v0))+4, uint32(i32(74866)))
+		store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
 		store32(mem, uint32(v0), uint32(i32(0)))
 	}
 }
@@ -13960,7 +13987,7 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			t14 := int64(uint64(v3) / uint64(i64(1000000)))
 			store64(mem, uint32(v5), uint64(t14+i64(1)))
 			v1 = v1 + v2*i32(96) + i32(74432)
-			_ = m._snprintf(v1, i32(96), i32(66396), v5)
+			_ = m._snprintf(v1, i32(96), i32(66454), v5)
 			mem = m.memory
 			v8 = i32(51)
 			goto l1
@@ -13991,14 +14018,14 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 		v14 = i32(41029)
 		goto l4
 	l3:
-		v9 = i32(66154)
+		v9 = i32(66212)
 		v8 = i32(54)
 		v14 = i32(41073)
 		switch v4 + i32(-1) {
 		case 0:
 			goto l5
 		case 1:
-			v9 = i32(47124)
+			v9 = i32(47182)
 			v8 = i32(55)
 			goto l5
 		default:
@@ -14009,16 +14036,16 @@ func (m *Module) _withheld(v0, v1, v2 int32, v3 int64, v4 int32) {
 			v8 = p21
 		}
 	l4:
-		v9 = i32(74866)
+		v9 = i32(74924)
 	l5:
 		store32(mem, uint32(v5+i32(32)), uint32(v9))
 		store32(mem, uint64(uint32(v5))+20, uint32(v14))
 		t22 := int64(uint64(v3) / uint64(i64(1000000)))
 		store64(mem, uint64(uint32(v5))+24, uint64(t22+i64(1)))
 		t24 := v5
-		p23 := i32(74388)
+		p23 := i32(74446)
 		if v13 != 0 {
-			p23 = i32(74866)
+			p23 = i32(74924)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p23))
 		v1 = v1 + v2*i32(96) + i32(74432)
@@ -15044,7 +15071,7 @@ func (m *Module) _rlk_set_nodes_check(v0 int32) int32 {
 		if uint64(v4) < uint64(t9) {
 			goto l0
 		}
-		m._rlk_warn(v0+i32(57168), i32(7), i64(0), i32(74866), i32(32927), i32(0))
+		m._rlk_warn(v0+i32(57168), i32(7), i64(0), i32(74924), i32(32927), i32(0))
 	}
 l0:
 	return v2
@@ -15078,9 +15105,9 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 			case 0:
 				t5 := m._needs_lost_nodes(v1, v5)
 				t7 := v3
-				p6 := i32(74866)
+				p6 := i32(74924)
 				if t5 != 0 {
-					p6 = i32(66006)
+					p6 = i32(66064)
 				}
 				store32(m.memory, uint32(t7), uint32(p6))
 				_ = m._rlk_error(v2, i32(-5), i32(34398), v3)
@@ -15094,7 +15121,7 @@ func (m *Module) _rlk_set_nodes_leave(v0, v1, v2 int32) int32 {
 				store32(m.memory, uint32(v2), uint32(i32(-6)))
 				goto l3
 			case 1:
-				_ = m._rlk_error(v2, i32(-6), i32(50209), i32(0))
+				_ = m._rlk_error(v2, i32(-6), i32(50267), i32(0))
 			}
 		}
 	l3:
@@ -15497,7 +15524,7 @@ func (m *Module) _rlk_short_ttl_explain(v0, v1 int32) {
 			}
 		l1:
 			store32(mem, uint64(uint32(v2))+4, uint32(v0))
-			store32(mem, uint32(v2), uint32(i32(51944)))
+			store32(mem, uint32(v2), uint32(i32(52002)))
 			t13 := int64(uint64(v7+i64(999)) / uint64(i64(1000)))
 			store32(mem, uint64(uint32(v2))+8, uint32(t13))
 			v0 = v3 + v4*i32(96) + i32(74432)
@@ -15914,33 +15941,33 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v4))+320, uint32(i32(41883)))
-		store32(mem, uint64(uint32(v4))+324, uint32(i32(65183)))
+		store32(mem, uint64(uint32(v4))+324, uint32(i32(65241)))
 		store32(mem, uint64(uint32(v4))+328, uint32(i32(41883)))
 		store32(mem, uint64(uint32(v4))+332, uint32(i32(38914)))
 		t4 := int64(load64(mem, uint64(uint32(v4))+336))
 		v5 = t4
-		m._put(v4+i32(480), i32(74678), v4+i32(320))
+		m._put(v4+i32(480), i32(74736), v4+i32(320))
 		mem = m.memory
 		m._line(v4+i32(480), i32(41883), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+304, uint32(i32(41898)))
-		store32(mem, uint64(uint32(v4))+308, uint32(i32(65441)))
+		store32(mem, uint64(uint32(v4))+308, uint32(i32(65499)))
 		store32(mem, uint64(uint32(v4))+312, uint32(i32(41898)))
 		store32(mem, uint64(uint32(v4))+316, uint32(i32(38914)))
 		t5 := int64(load64(mem, uint64(uint32(v4))+344))
 		v5 = t5
-		m._put(v4+i32(480), i32(74678), v4+i32(304))
+		m._put(v4+i32(480), i32(74736), v4+i32(304))
 		mem = m.memory
 		m._line(v4+i32(480), i32(41898), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+300, uint32(i32(38914)))
 		store32(mem, uint64(uint32(v4))+296, uint32(i32(41999)))
-		store32(mem, uint64(uint32(v4))+292, uint32(i32(65085)))
+		store32(mem, uint64(uint32(v4))+292, uint32(i32(65143)))
 		store32(mem, uint64(uint32(v4))+288, uint32(i32(41999)))
-		m._put(v4+i32(480), i32(74678), v4+i32(288))
+		m._put(v4+i32(480), i32(74736), v4+i32(288))
 		mem = m.memory
 		t6 := int64(load64(mem, uint64(uint32(v4))+352))
-		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(49740), t6)
+		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(49798), t6)
 		mem = m.memory
 		t7 := int64(load64(mem, uint64(uint32(v4))+360))
 		m._line(v4+i32(480), i32(41999), i32(0), i32(40405), i32(41306), t7)
@@ -15950,9 +15977,9 @@ l0:
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+284, uint32(i32(38914)))
 		store32(mem, uint64(uint32(v4))+280, uint32(i32(41911)))
-		store32(mem, uint64(uint32(v4))+276, uint32(i32(65355)))
+		store32(mem, uint64(uint32(v4))+276, uint32(i32(65413)))
 		store32(mem, uint64(uint32(v4))+272, uint32(i32(41911)))
-		m._put(v4+i32(480), i32(74678), v4+i32(272))
+		m._put(v4+i32(480), i32(74736), v4+i32(272))
 		mem = m.memory
 		t9 := int64(load64(mem, uint64(uint32(v4))+376))
 		m._line(v4+i32(480), i32(41911), i32(0), i32(26619), i32(28779), t9)
@@ -15964,94 +15991,94 @@ l0:
 		m._line(v4+i32(480), i32(41911), i32(0), i32(26619), i32(32343), t11)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+256, uint32(i32(42101)))
-		store32(mem, uint64(uint32(v4))+260, uint32(i32(65305)))
+		store32(mem, uint64(uint32(v4))+260, uint32(i32(65363)))
 		store32(mem, uint64(uint32(v4))+264, uint32(i32(42101)))
 		store32(mem, uint64(uint32(v4))+268, uint32(i32(38914)))
 		t12 := int64(load64(mem, uint64(uint32(v4))+400))
 		v5 = t12
-		m._put(v4+i32(480), i32(74678), v4+i32(256))
+		m._put(v4+i32(480), i32(74736), v4+i32(256))
 		mem = m.memory
 		m._line(v4+i32(480), i32(42101), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+240, uint32(i32(42085)))
-		store32(mem, uint64(uint32(v4))+244, uint32(i32(64874)))
+		store32(mem, uint64(uint32(v4))+244, uint32(i32(64932)))
 		store32(mem, uint64(uint32(v4))+248, uint32(i32(42085)))
 		store32(mem, uint64(uint32(v4))+252, uint32(i32(38914)))
 		t13 := int64(load64(mem, uint64(uint32(v4))+408))
 		v5 = t13
-		m._put(v4+i32(480), i32(74678), v4+i32(240))
+		m._put(v4+i32(480), i32(74736), v4+i32(240))
 		mem = m.memory
 		m._line(v4+i32(480), i32(42085), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+236, uint32(i32(38914)))
 		store32(mem, uint64(uint32(v4))+232, uint32(i32(41984)))
-		store32(mem, uint64(uint32(v4))+228, uint32(i32(65212)))
+		store32(mem, uint64(uint32(v4))+228, uint32(i32(65270)))
 		store32(mem, uint64(uint32(v4))+224, uint32(i32(41984)))
-		m._put(v4+i32(480), i32(74678), v4+i32(224))
+		m._put(v4+i32(480), i32(74736), v4+i32(224))
 		mem = m.memory
 		t14 := int64(load64(mem, uint64(uint32(v4))+416))
 		m._line(v4+i32(480), i32(41984), i32(0), i32(46231), i32(42196), t14)
 		mem = m.memory
 		t15 := int64(load64(mem, uint64(uint32(v4))+424))
-		m._line(v4+i32(480), i32(41984), i32(0), i32(46231), i32(50610), t15)
+		m._line(v4+i32(480), i32(41984), i32(0), i32(46231), i32(50668), t15)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+208, uint32(i32(42027)))
-		store32(mem, uint64(uint32(v4))+212, uint32(i32(65424)))
+		store32(mem, uint64(uint32(v4))+212, uint32(i32(65482)))
 		store32(mem, uint64(uint32(v4))+216, uint32(i32(42027)))
 		store32(mem, uint64(uint32(v4))+220, uint32(i32(38914)))
 		t16 := int64(load64(mem, uint64(uint32(v4))+432))
 		v5 = t16
-		m._put(v4+i32(480), i32(74678), v4+i32(208))
+		m._put(v4+i32(480), i32(74736), v4+i32(208))
 		mem = m.memory
 		m._line(v4+i32(480), i32(42027), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+192, uint32(i32(42014)))
-		store32(mem, uint64(uint32(v4))+196, uint32(i32(65146)))
+		store32(mem, uint64(uint32(v4))+196, uint32(i32(65204)))
 		store32(mem, uint64(uint32(v4))+200, uint32(i32(42014)))
 		store32(mem, uint64(uint32(v4))+204, uint32(i32(38914)))
 		t17 := int64(load64(mem, uint64(uint32(v4))+440))
 		v5 = t17
-		m._put(v4+i32(480), i32(74678), v4+i32(192))
+		m._put(v4+i32(480), i32(74736), v4+i32(192))
 		mem = m.memory
 		m._line(v4+i32(480), i32(42014), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+176, uint32(i32(32099)))
-		store32(mem, uint64(uint32(v4))+180, uint32(i32(64939)))
+		store32(mem, uint64(uint32(v4))+180, uint32(i32(64997)))
 		store32(mem, uint64(uint32(v4))+184, uint32(i32(32099)))
-		store32(mem, uint64(uint32(v4))+188, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+188, uint32(i32(47253)))
 		t18 := int64(load64(mem, uint64(uint32(v4))+448))
 		v5 = t18
-		m._put(v4+i32(480), i32(74678), v4+i32(176))
+		m._put(v4+i32(480), i32(74736), v4+i32(176))
 		mem = m.memory
 		m._line(v4+i32(480), i32(32099), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
-		store32(mem, uint64(uint32(v4))+160, uint32(i32(49691)))
-		store32(mem, uint64(uint32(v4))+164, uint32(i32(65401)))
-		store32(mem, uint64(uint32(v4))+168, uint32(i32(49691)))
-		store32(mem, uint64(uint32(v4))+172, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+160, uint32(i32(49749)))
+		store32(mem, uint64(uint32(v4))+164, uint32(i32(65459)))
+		store32(mem, uint64(uint32(v4))+168, uint32(i32(49749)))
+		store32(mem, uint64(uint32(v4))+172, uint32(i32(47253)))
 		t19 := int64(load64(mem, uint64(uint32(v4))+456))
 		v5 = t19
-		m._put(v4+i32(480), i32(74678), v4+i32(160))
+		m._put(v4+i32(480), i32(74736), v4+i32(160))
 		mem = m.memory
-		m._line(v4+i32(480), i32(49691), i32(0), i32(0), i32(0), v5)
+		m._line(v4+i32(480), i32(49749), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+144, uint32(i32(43007)))
-		store32(mem, uint64(uint32(v4))+148, uint32(i32(64738)))
+		store32(mem, uint64(uint32(v4))+148, uint32(i32(64796)))
 		store32(mem, uint64(uint32(v4))+152, uint32(i32(43007)))
-		store32(mem, uint64(uint32(v4))+156, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+156, uint32(i32(47253)))
 		t20 := int64(load64(mem, uint64(uint32(v4))+464))
 		v5 = t20
-		m._put(v4+i32(480), i32(74678), v4+i32(144))
+		m._put(v4+i32(480), i32(74736), v4+i32(144))
 		mem = m.memory
 		m._line(v4+i32(480), i32(43007), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
 		store32(mem, uint64(uint32(v4))+128, uint32(i32(30539)))
-		store32(mem, uint64(uint32(v4))+132, uint32(i32(65500)))
+		store32(mem, uint64(uint32(v4))+132, uint32(i32(65558)))
 		store32(mem, uint64(uint32(v4))+136, uint32(i32(30539)))
-		store32(mem, uint64(uint32(v4))+140, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+140, uint32(i32(47253)))
 		t21 := int64(load64(mem, uint64(uint32(v4))+472))
 		v5 = t21
-		m._put(v4+i32(480), i32(74678), v4+i32(128))
+		m._put(v4+i32(480), i32(74736), v4+i32(128))
 		mem = m.memory
 		m._line(v4+i32(480), i32(30539), i32(0), i32(0), i32(0), v5)
 		mem = m.memory
@@ -16062,10 +16089,10 @@ l0:
 		mem = m.memory
 		v3 = t23
 		store32(mem, uint64(uint32(v4))+112, uint32(i32(40047)))
-		store32(mem, uint64(uint32(v4))+116, uint32(i32(64796)))
+		store32(mem, uint64(uint32(v4))+116, uint32(i32(64854)))
 		store32(mem, uint64(uint32(v4))+120, uint32(i32(40047)))
-		store32(mem, uint64(uint32(v4))+124, uint32(i32(47195)))
-		m._put(v4+i32(480), i32(74678), v4+i32(112))
+		store32(mem, uint64(uint32(v4))+124, uint32(i32(47253)))
+		m._put(v4+i32(480), i32(74736), v4+i32(112))
 		mem = m.memory
 		if v3 == 0 {
 			goto l2
@@ -16131,11 +16158,11 @@ l0:
 				goto l6
 			}
 		}
-		store32(mem, uint64(uint32(v4))+108, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+108, uint32(i32(47253)))
 		store32(mem, uint64(uint32(v4))+104, uint32(i32(43697)))
-		store32(mem, uint64(uint32(v4))+100, uint32(i32(64979)))
+		store32(mem, uint64(uint32(v4))+100, uint32(i32(65037)))
 		store32(mem, uint64(uint32(v4))+96, uint32(i32(43697)))
-		m._put(v4+i32(480), i32(74678), v4+i32(96))
+		m._put(v4+i32(480), i32(74736), v4+i32(96))
 		mem = m.memory
 		v2 = i32(0)
 	l9:
@@ -16168,11 +16195,11 @@ l0:
 			goto l10
 		}
 	l2:
-		store32(mem, uint64(uint32(v4))+92, uint32(i32(47195)))
+		store32(mem, uint64(uint32(v4))+92, uint32(i32(47253)))
 		store32(mem, uint64(uint32(v4))+88, uint32(i32(43697)))
-		store32(mem, uint64(uint32(v4))+84, uint32(i32(64979)))
+		store32(mem, uint64(uint32(v4))+84, uint32(i32(65037)))
 		store32(mem, uint64(uint32(v4))+80, uint32(i32(43697)))
-		m._put(v4+i32(480), i32(74678), v4+i32(80))
+		m._put(v4+i32(480), i32(74736), v4+i32(80))
 		mem = m.memory
 	l10:
 		v6 = i32(0)
@@ -16180,21 +16207,21 @@ l0:
 		{
 			t45 := v4
 			v2 = v6 << 4
-			t46 := int32(load32(mem, uint32(v2+i32(75668))))
+			t46 := int32(load32(mem, uint32(v2+i32(75732))))
 			store32(mem, uint64(uint32(t45))+76, uint32(t46))
-			t47 := int32(load32(mem, uint32(v2+i32(75664))))
+			t47 := int32(load32(mem, uint32(v2+i32(75728))))
 			t48 := v4
 			v3 = t47
 			store32(mem, uint64(uint32(t48))+72, uint32(v3))
-			t49 := int32(load32(mem, uint32(v2+i32(75672))))
+			t49 := int32(load32(mem, uint32(v2+i32(75736))))
 			store32(mem, uint64(uint32(v4))+68, uint32(t49))
 			store32(mem, uint64(uint32(v4))+64, uint32(v3))
-			m._put(v4+i32(480), i32(74678), v4+i32(64))
+			m._put(v4+i32(480), i32(74736), v4+i32(64))
 			mem = m.memory
 			if v1 == 0 {
 				goto l11
 			}
-			v7 = v2 + i32(75676)
+			v7 = v2 + i32(75740)
 			v2 = i32(0)
 		l12:
 			{
@@ -16217,9 +16244,9 @@ l0:
 			}
 			store32(mem, uint64(uint32(v4))+60, uint32(i32(41532)))
 			store32(mem, uint64(uint32(v4))+56, uint32(i32(34025)))
-			store32(mem, uint64(uint32(v4))+52, uint32(i32(65032)))
+			store32(mem, uint64(uint32(v4))+52, uint32(i32(65090)))
 			store32(mem, uint64(uint32(v4))+48, uint32(i32(34025)))
-			m._put(v4+i32(480), i32(74678), v4+i32(48))
+			m._put(v4+i32(480), i32(74736), v4+i32(48))
 			mem = m.memory
 			v8 = v4 + i32(600)
 			v9 = i32(0)
@@ -16257,7 +16284,7 @@ l0:
 					}
 				l15:
 					t62 := int32(load32(mem, uint64(uint32(v4))+504))
-					m._line(v4+i32(480), i32(29565), t62, i32(47167), v4+i32(768), v5)
+					m._line(v4+i32(480), i32(29565), t62, i32(47225), v4+i32(768), v5)
 					mem = m.memory
 					v3 = v3 + i32(8)
 					v2 = v2 + i32(1)
@@ -16277,7 +16304,7 @@ l0:
 				v11 = t66
 				store64(mem, uint64(uint32(t65))+16, uint64(v11))
 				store64(mem, uint64(uint32(v4))+24, uint64(v10-v11*i64(1000000)))
-				m._put(v4+i32(480), i32(74659), v4+i32(16))
+				m._put(v4+i32(480), i32(74717), v4+i32(16))
 				mem = m.memory
 				t67 := int32(load32(mem, uint64(uint32(v4))+504))
 				m._line(v4+i32(480), i32(28241), t67, i32(0), i32(0), v5)
@@ -16296,9 +16323,9 @@ l0:
 		}
 		store32(mem, uint64(uint32(v4))+12, uint32(i32(41532)))
 		store32(mem, uint64(uint32(v4))+8, uint32(i32(34025)))
-		store32(mem, uint64(uint32(v4))+4, uint32(i32(65032)))
+		store32(mem, uint64(uint32(v4))+4, uint32(i32(65090)))
 		store32(mem, uint32(v4), uint32(i32(34025)))
-		m._put(v4+i32(480), i32(74678), v4)
+		m._put(v4+i32(480), i32(74736), v4)
 		mem = m.memory
 	}
 l1:
@@ -16375,7 +16402,7 @@ func (m *Module) _line(v0, v1, v2, v3, v4 int32, v5 int64) {
 			p6 = v8
 		}
 		v8 = p6
-		memory_copy(mem, uint32(t5), uint32(i32(51961)), uint32(v8))
+		memory_copy(mem, uint32(t5), uint32(i32(52019)), uint32(v8))
 		t7 := int32(load32(mem, uint32(v0)))
 		t8 := int32(load32(mem, uint64(uint32(v0))+8))
 		mem[uint32(t7+(t8+v8))] = byte(i32(0))
@@ -16426,7 +16453,7 @@ l1:
 	m._put_labels(v0, v2, v3, v4)
 	mem = m.memory
 	store64(mem, uint32(v6), uint64(v5))
-	m._put(v0, i32(74672), v6)
+	m._put(v0, i32(74730), v6)
 	m.___stack_pointer = v6 + i32(16)
 }
 func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
@@ -16439,7 +16466,7 @@ func (m *Module) _put_labels(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v4), uint32(i32(28779)))
 	store32(mem, uint64(uint32(v4))+16, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v1))
-	store32(mem, uint64(uint32(v4))+8, uint32(i32(47651)))
+	store32(mem, uint64(uint32(v4))+8, uint32(i32(47709)))
 	t1 := int32(load32(mem, uint64(uint32(v0))+12))
 	t2 := v4
 	v5 = t1
@@ -16534,7 +16561,7 @@ l10:
 				p31 = v2
 			}
 			v2 = p31
-			memory_copy(mem, uint32(t30), uint32(i32(74280)), uint32(v2))
+			memory_copy(mem, uint32(t30), uint32(i32(74338)), uint32(v2))
 			t32 := int32(load32(mem, uint32(v0)))
 			t33 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t32+(t33+v2))] = byte(i32(0))
@@ -16632,7 +16659,7 @@ l10:
 				p63 = 1
 			}
 			v2 = p63
-			memory_copy(mem, uint32(t62), uint32(i32(74281)), uint32(v2))
+			memory_copy(mem, uint32(t62), uint32(i32(74339)), uint32(v2))
 			t64 := int32(load32(mem, uint32(v0)))
 			t65 := int32(load32(mem, uint64(uint32(v0))+8))
 			mem[uint32(t64+(t65+v2))] = byte(i32(0))
@@ -16647,7 +16674,7 @@ l10:
 			p68 = v2
 		}
 		store32(mem, uint64(uint32(t67))+8, uint32(p68))
-		v6 = i32(65767)
+		v6 = i32(65825)
 	}
 l0:
 	{
@@ -16682,9 +16709,9 @@ l9:
 		}
 		t76 := int32(load32(mem, uint32(v0)))
 		t78 := t76 + v1
-		p77 := i32(74657)
+		p77 := i32(74715)
 		if v3 != 0 {
-			p77 = i32(74283)
+			p77 = i32(74341)
 		}
 		t79 := v2
 		v1 = v6 + (v1 ^ i32(-1))
@@ -16769,7 +16796,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 					if v5&i32(192) != i32(128) {
 						goto l1
 					}
-					t3 := int32(mem[uint32(v8<<3+i32(75633))])
+					t3 := int32(mem[uint32(v8<<3+i32(75697))])
 					v5 = v5&i32(63) | v3&(t3^i32(255))<<6
 					if v6 != 0 {
 						goto l8
@@ -16800,7 +16827,7 @@ func (m *Module) _put_value(v0, v1 int32) {
 				if uint32(v5) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t6 := int32(load32(mem, uint32(v8<<3+i32(75636))))
+				t6 := int32(load32(mem, uint32(v8<<3+i32(75700))))
 				if uint32(v5) < uint32(t6) {
 					goto l1
 				}
@@ -16854,9 +16881,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 				}
 				mem[uint64(uint32(v2))+13] = byte(i32(120))
 				store16(mem, uint64(uint32(v2))+11, uint16(i32(23644)))
-				t22 := int32(mem[uint32(v3&i32(15)+i32(75600))])
+				t22 := int32(mem[uint32(v3&i32(15)+i32(75664))])
 				mem[uint64(uint32(v2))+15] = byte(t22)
-				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(75600))])
+				t23 := int32(mem[uint32(int32(uint32(v3)>>4)+i32(75664))])
 				mem[uint64(uint32(v2))+14] = byte(t23)
 				{
 					t24 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -16895,9 +16922,9 @@ func (m *Module) _put_value(v0, v1 int32) {
 			case 0:
 				goto l13
 			default:
-				p34 := i32(52401)
+				p34 := i32(52459)
 				if v8 == i32(34) {
-					p34 = i32(74277)
+					p34 = i32(74335)
 				}
 				v6 = p34
 				fallthrough
@@ -16959,7 +16986,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		if t1 != 0 {
 			goto l0
 		}
-		v3 = i32(46484)
+		v3 = i32(46542)
 		t2 := int32(load32(mem, uint32(v0+i32(204))))
 		if t2 != 0 {
 			goto l0
@@ -16967,7 +16994,7 @@ func (m *Module) _rlk_tls_warn_if_unused(v0, v1 int32) {
 		t3 := int32(load32(mem, uint32(v0+i32(208))))
 		p4 := i32(0)
 		if t3 != 0 {
-			p4 = i32(46453)
+			p4 = i32(46511)
 		}
 		v3 = p4
 	}
@@ -16981,7 +17008,7 @@ l0:
 			goto l1
 		}
 		store32(mem, uint64(uint32(v2))+16, uint32(v3))
-		_ = m._rlk_error(v2+i32(24), i32(0), i32(49887), v2+i32(16))
+		_ = m._rlk_error(v2+i32(24), i32(0), i32(49945), v2+i32(16))
 		mem = m.memory
 		if v1 == 0 {
 			goto l2
@@ -17048,7 +17075,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 					goto l4
 				}
 				v5 = i32(0)
-				v6 = i32(82720)
+				v6 = i32(82784)
 			l7:
 				{
 					t8 := m._rlk_option_text(v5, v7)
@@ -17068,7 +17095,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 							if t10 != 0 {
 								goto l6
 							}
-							t11 := m._strstr(v4, i32(74429))
+							t11 := m._strstr(v4, i32(74487))
 							mem = m.memory
 							if t11 == 0 {
 								goto l5
@@ -17084,7 +17111,7 @@ func (m *Module) _rlk_client_open_tls(v0, v1, v2 int32) int32 {
 						t15 := v3
 						p14 := i32(30381)
 						if v5 != 0 {
-							p14 = i32(55798)
+							p14 = i32(55856)
 						}
 						store32(mem, uint64(uint32(t15))+20, uint32(p14))
 						_ = m._snprintf(v3+i32(32), i32(1024), i32(35376), v3+i32(16))
@@ -17394,7 +17421,7 @@ func (m *Module) _rlk_environment_warning(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	mem[uint32(v0)] = byte(i32(0))
-	v4 = i32(82720)
+	v4 = i32(82784)
 l7:
 	{
 		t1 := int32(load32(mem, uint32(v4+i32(4))))
@@ -17444,9 +17471,9 @@ l7:
 			mem = m.memory
 			t9 := v2
 			v5 = t8
-			p10 := i32(74866)
+			p10 := i32(74924)
 			if v5 != 0 {
-				p10 = i32(74656)
+				p10 = i32(74714)
 			}
 			store32(mem, uint64(uint32(t9))+48, uint32(p10))
 			store32(mem, uint64(uint32(v2))+52, uint32(v2+i32(128)))
@@ -17466,7 +17493,7 @@ l7:
 		if t14 == 0 {
 			goto l0
 		}
-		t15 := m._memcmp(v2+i32(64), i32(54093), i32(15))
+		t15 := m._memcmp(v2+i32(64), i32(54151), i32(15))
 		mem = m.memory
 		if t15 == 0 {
 			goto l0
@@ -17520,9 +17547,9 @@ l7:
 		mem = m.memory
 		t24 := v2
 		v5 = t23
-		p25 := i32(74866)
+		p25 := i32(74924)
 		if v5 != 0 {
-			p25 = i32(74656)
+			p25 = i32(74714)
 		}
 		store32(mem, uint64(uint32(t24))+16, uint32(p25))
 		store32(mem, uint64(uint32(v2))+20, uint32(v2+i32(64)))
@@ -17548,11 +17575,11 @@ l0:
 		t28 := m._strlen(v0)
 		mem = m.memory
 		v4 = t28
-		store32(mem, uint64(uint32(v2))+4, uint32(i32(50950)))
+		store32(mem, uint64(uint32(v2))+4, uint32(i32(51008)))
 		t30 := v2
-		p29 := i32(74866)
+		p29 := i32(74924)
 		if v4 != 0 {
-			p29 = i32(74640)
+			p29 = i32(74698)
 		}
 		store32(mem, uint32(t30), uint32(p29))
 		_ = m._snprintf(v0+v4, i32(640)-v4, i32(34875), v2)
@@ -17640,7 +17667,7 @@ func (m *Module) _redlock_options_init_sized(v0, v1 int32) {
 		if uint32(v1) < uint32(i32(136)) {
 			p0 = v1
 		}
-		memory_copy(mem, uint32(t1), uint32(i32(84160)), uint32(p0))
+		memory_copy(mem, uint32(t1), uint32(i32(84224)), uint32(p0))
 		store32(mem, uint32(v0), uint32(v1))
 	}
 }
@@ -17689,7 +17716,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 	v2 = t0 - i32(176)
 	m.___stack_pointer = v2
 	v3 = i32(0)
-	v4 = i32(82720)
+	v4 = i32(82784)
 	mem := m.memory
 	{
 	l3:
@@ -17738,7 +17765,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			_ = m._snprintf(v2+i32(48), i32(128), i32(31803), v2+i32(16))
 			mem = m.memory
 			memory_zero(mem, uint32(v0), uint32(i32(128)))
-			t11 := int32(load32(mem, uint64(uint32(i32(82720)))+360))
+			t11 := int32(load32(mem, uint64(uint32(i32(82784)))+360))
 			store32(mem, uint64(uint32(v0))+128, uint32(t11))
 			store32(mem, uint32(v2), uint32(v2+i32(48)))
 			_ = m._snprintf(v0, i32(128), i32(36275), v2)
@@ -17794,23 +17821,23 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				}
 			}
 		l4:
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82720))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+82784))
 			store32(mem, uint64(uint32(v0))+128, uint32(t16))
 			memory_zero(mem, uint32(v0+i32(52)), uint32(i32(76)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
-			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66332))
+			t17 := int32(load32(mem, uint64(uint32(i32(0)))+66390))
 			store32(mem, uint32(v0+i32(48)), uint32(t17))
-			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66324))
+			t18 := int64(load64(mem, uint64(uint32(i32(0)))+66382))
 			store64(mem, uint32(v0+i32(40)), uint64(t18))
-			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66316))
+			t19 := int64(load64(mem, uint64(uint32(i32(0)))+66374))
 			store64(mem, uint32(v0+i32(32)), uint64(t19))
-			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66308))
+			t20 := int64(load64(mem, uint64(uint32(i32(0)))+66366))
 			store64(mem, uint32(v0+i32(24)), uint64(t20))
-			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66300))
+			t21 := int64(load64(mem, uint64(uint32(i32(0)))+66358))
 			store64(mem, uint32(v0+i32(16)), uint64(t21))
-			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66292))
+			t22 := int64(load64(mem, uint64(uint32(i32(0)))+66350))
 			store64(mem, uint32(v0+i32(8)), uint64(t22))
-			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66284))
+			t23 := int64(load64(mem, uint64(uint32(i32(0)))+66342))
 			store64(mem, uint32(v0), uint64(t23))
 			goto l1
 		}
@@ -17821,7 +17848,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			if uint32(t24) < uint32(i32(1025)) {
 				goto l10
 			}
-			t25 := int32(load32(mem, uint64(uint32(i32(0)))+82720))
+			t25 := int32(load32(mem, uint64(uint32(i32(0)))+82784))
 			store32(mem, uint64(uint32(v0))+128, uint32(t25))
 			memory_zero(mem, uint32(v0+i32(34)), uint32(i32(94)))
 			store32(mem, uint64(uint32(v0))+132, uint32(i32(0)))
@@ -17882,13 +17909,13 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
 				store32(mem, uint64(uint32(v0))+128, uint32(i32(36311)))
 				memory_zero(mem, uint32(v0+i32(32)), uint32(i32(96)))
-				t37 := int64(load64(mem, uint64(uint32(i32(0)))+50819))
+				t37 := int64(load64(mem, uint64(uint32(i32(0)))+50877))
 				store64(mem, uint32(v0+i32(24)), uint64(t37))
-				t38 := int64(load64(mem, uint64(uint32(i32(0)))+50811))
+				t38 := int64(load64(mem, uint64(uint32(i32(0)))+50869))
 				store64(mem, uint32(v0+i32(16)), uint64(t38))
-				t39 := int64(load64(mem, uint64(uint32(i32(0)))+50803))
+				t39 := int64(load64(mem, uint64(uint32(i32(0)))+50861))
 				store64(mem, uint32(v0+i32(8)), uint64(t39))
-				t40 := int64(load64(mem, uint64(uint32(i32(0)))+50795))
+				t40 := int64(load64(mem, uint64(uint32(i32(0)))+50853))
 				store64(mem, uint32(v0), uint64(t40))
 				goto l1
 			}
@@ -17910,7 +17937,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 					goto l1
 				}
 				store32(mem, uint64(uint32(v0))+132, uint32(i32(24)))
-				store32(mem, uint64(uint32(v0))+128, uint32(i32(46425)))
+				store32(mem, uint64(uint32(v0))+128, uint32(i32(46483)))
 				memory_zero(mem, uint32(v0+i32(20)), uint32(i32(108)))
 				t45 := int32(load32(mem, uint64(uint32(i32(0)))+39536))
 				store32(mem, uint32(v0+i32(16)), uint32(t45))
@@ -17922,7 +17949,7 @@ func (m *Module) _rlk_options_find_bad(v0, v1 int32) {
 			}
 		}
 	l11:
-		t48 := int32(load32(mem, uint64(uint32(i32(82720)))+480))
+		t48 := int32(load32(mem, uint64(uint32(i32(82784)))+480))
 		store32(mem, uint64(uint32(v0))+128, uint32(t48))
 		memory_zero(mem, uint32(v0+i32(45)), uint32(i32(83)))
 		store32(mem, uint64(uint32(v0))+132, uint32(i32(8)))
@@ -17945,7 +17972,7 @@ l1:
 func (m *Module) _rlk_options_copy(v0, v1, v2 int32) int32 {
 	var v3, v4 int32
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84160)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84224)), uint32(i32(136)))
 	v3 = i32(0)
 	{
 		if v1 == 0 {
@@ -17999,7 +18026,7 @@ func (m *Module) _rlk_options_import(v0, v1, v2 int32) int32 {
 	v3 = t0 - i32(144)
 	m.___stack_pointer = v3
 	mem := m.memory
-	memory_copy(mem, uint32(v0), uint32(i32(84160)), uint32(i32(136)))
+	memory_copy(mem, uint32(v0), uint32(i32(84224)), uint32(i32(136)))
 	{
 		{
 			if v1 == 0 {
@@ -18159,7 +18186,7 @@ func (m *Module) _rlk_lock_options_import(v0, v1 int32) int32 {
 					if v1 != i32(14) {
 						goto l6
 					}
-					t12 := m._memcmp(v4, i32(50425), i32(14))
+					t12 := m._memcmp(v4, i32(50483), i32(14))
 					mem = m.memory
 					if t12 != 0 {
 						goto l6
@@ -18278,7 +18305,7 @@ func (m *Module) _rlk_settings_place(v0, v1 int32) {
 			t3 := int32(load32(mem, uint64(uint32(v2))+44))
 			store32(mem, uint64(uint32(v2))+40, uint32(t3))
 			store32(mem, uint64(uint32(v2))+32, uint32(v5))
-			t4 := int32(load32(mem, uint64(uint32(i32(82720)+v4*i32(60)))+4))
+			t4 := int32(load32(mem, uint64(uint32(i32(82784)+v4*i32(60)))+4))
 			store32(mem, uint64(uint32(v2))+36, uint32(t4))
 			_ = m._snprintf(v2+i32(48), i32(1024), i32(35947), v2+i32(32))
 			mem = m.memory
@@ -18314,7 +18341,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			if v0 != 0 {
 				goto l0
 			}
-			t1 := m._rlk_error(v2, i32(-1), i32(55997), i32(0))
+			t1 := m._rlk_error(v2, i32(-1), i32(56055), i32(0))
 			mem = m.memory
 			v1 = t1
 			goto l1
@@ -18366,7 +18393,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t10 := m._rlk_environment_get(i32(56463))
+						t10 := m._rlk_environment_get(i32(56521))
 						mem = m.memory
 						v1 = t10
 						if v1 != 0 {
@@ -18375,7 +18402,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if t11 != 0 {
 								goto l5
 							}
-							t12 := m._rlk_error(v2, i32(-1), i32(46931), i32(0))
+							t12 := m._rlk_error(v2, i32(-1), i32(46989), i32(0))
 							mem = m.memory
 							v1 = t12
 							goto l6
@@ -18402,7 +18429,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					t16 := m._open(v6, i32(0x4000000), i32(0))
 					mem = m.memory
 					v5 = t16
-					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+					t17 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 					v6 = t17
 					{
 						var p18 int32
@@ -18491,7 +18518,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							if v1 > i32(-1) {
 								goto l15
 							}
-							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+							t31 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 							t32 := m._strerror(t31)
 							mem = m.memory
 							v1 = t32
@@ -18515,7 +18542,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							t37 := m._rlk_path_shown(v3+i32(832), t36)
 							mem = m.memory
 							v1 = t37
-							store32(mem, uint64(uint32(v3))+100, uint32(i32(58403)))
+							store32(mem, uint64(uint32(v3))+100, uint32(i32(58461)))
 							store32(mem, uint64(uint32(v3))+96, uint32(v1))
 							t38 := m._rlk_error(v2, i32(-1), i32(35981), v3+i32(96))
 							mem = m.memory
@@ -18565,7 +18592,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 									goto l20
 								}
 								store32(mem, uint64(uint32(v3))+144, uint32(v7))
-								t47 := int32(load32(mem, uint64(uint32(i32(82720)+v1*i32(60)))+4))
+								t47 := int32(load32(mem, uint64(uint32(i32(82784)+v1*i32(60)))+4))
 								store32(mem, uint64(uint32(v3))+148, uint32(t47))
 								store32(mem, uint64(uint32(v3))+152, uint32(v3+i32(184)))
 								_ = m._snprintf(v3+i32(320), i32(512), i32(35947), v3+i32(144))
@@ -18645,7 +18672,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 					goto l25
 				}
 			l9:
-				t62 := m._rlk_environment_get(i32(54238))
+				t62 := m._rlk_environment_get(i32(54296))
 				mem = m.memory
 				v1 = t62
 				store32(mem, uint64(uint32(v4))+1224, uint32(v4+i32(32)))
@@ -18658,7 +18685,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 						if v1 == 0 {
 							goto l26
 						}
-						store32(mem, uint32(v4+i32(960)), uint32(i32(54238)))
+						store32(mem, uint32(v4+i32(960)), uint32(i32(54296)))
 						t65 := v4
 						v6 = v4 + i32(692)
 						store32(mem, uint64(uint32(t65))+1224, uint32(v6))
@@ -18674,7 +18701,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 								if t67 != 0 {
 									goto l28
 								}
-								v1 = i32(65672)
+								v1 = i32(65730)
 								goto l27
 							}
 						l28:
@@ -18707,7 +18734,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 							goto l31
 						}
 						store32(mem, uint64(uint32(v3))+32, uint32(i32(33110)))
-						t73 := m._rlk_error(v2, i32(-1), i32(46847), v3+i32(32))
+						t73 := m._rlk_error(v2, i32(-1), i32(46905), v3+i32(32))
 						mem = m.memory
 						v1 = t73
 						goto l30
@@ -18715,7 +18742,7 @@ func (m *Module) _redlock_settings_read_sized(v0, v1, v2 int32) int32 {
 				l31:
 					store32(mem, uint64(uint32(v3))+20, uint32(v6))
 					store32(mem, uint64(uint32(v3))+16, uint32(i32(33110)))
-					t74 := m._rlk_error(v2, i32(-1), i32(54112), v3+i32(16))
+					t74 := m._rlk_error(v2, i32(-1), i32(54170), v3+i32(16))
 					mem = m.memory
 					v1 = t74
 				}
@@ -18963,7 +18990,7 @@ func (m *Module) _hand_out_list(v0, v1, v2, v3, v4 int32) int32 {
 					if t1 != 0 {
 						goto l1
 					}
-					v3 = i32(47642)
+					v3 = i32(47700)
 					goto l0
 				}
 			l1:
@@ -19086,7 +19113,7 @@ func (m *Module) _redlock_nodes_parse(v0, v1, v2 int32) int32 {
 				p1 = i32(27396)
 			}
 			store32(mem, uint32(t2), uint32(p1))
-			t3 := m._rlk_error(v2, i32(-1), i32(56012), v3)
+			t3 := m._rlk_error(v2, i32(-1), i32(56070), v3)
 			v0 = t3
 			goto l2
 		}
@@ -19142,9 +19169,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v9 = v0 + i32(540)
 					v10 = v0 + i32(640)
 					v11 = v0 + i32(636)
-					t8 := int32(load32(mem, uint32(i32(82720)+i32(328))))
+					t8 := int32(load32(mem, uint32(i32(82784)+i32(328))))
 					v12 = t8
-					v13 = i32(82720) + i32(4)
+					v13 = i32(82784) + i32(4)
 					v14 = i32(0)
 					v15 = i32(0)
 				l88:
@@ -19235,7 +19262,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											}
 										l10:
 											v1 = v1 + v19
-											t22 := m._strncmp(v1, i32(65748), i32(2))
+											t22 := m._strncmp(v1, i32(65806), i32(2))
 											mem = m.memory
 											t23 := v1
 											var p24 int32
@@ -19317,7 +19344,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				goto l22
 																			}
 																			if v19 == 0 {
-																				t35 := m._strncmp(v20, i32(65729), i32(8))
+																				t35 := m._strncmp(v20, i32(65787), i32(8))
 																				mem = m.memory
 																				t36 := v20
 																				var p37 int32
@@ -19384,9 +19411,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										goto l26
 									case 3:
 										t39 := int32(mem[uint64(uint32(v0))+273])
-										p40 := i32(64116)
+										p40 := i32(64174)
 										if t39 != 0 {
-											p40 = i32(64322)
+											p40 = i32(64380)
 										}
 										v1 = p40
 										goto l30
@@ -19395,12 +19422,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if t41 == 0 {
 											goto l31
 										}
-										v1 = i32(64322)
+										v1 = i32(64380)
 									}
 								l30:
 									store32(mem, uint64(uint32(v5))+268, uint32(v1))
-									store32(mem, uint64(uint32(v5))+264, uint32(i32(74866)))
-									store32(mem, uint64(uint32(v5))+260, uint32(i32(74866)))
+									store32(mem, uint64(uint32(v5))+264, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+260, uint32(i32(74924)))
 									store32(mem, uint64(uint32(v5))+256, uint32(v15))
 									_ = m._snprintf(v3, v4, i32(34735), v5+i32(256))
 									mem = m.memory
@@ -19417,8 +19444,8 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l32
 								default:
 									store32(mem, uint64(uint32(v5))+12, uint32(i32(35096)))
-									store32(mem, uint64(uint32(v5))+8, uint32(i32(74866)))
-									store32(mem, uint64(uint32(v5))+4, uint32(i32(74866)))
+									store32(mem, uint64(uint32(v5))+8, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+4, uint32(i32(74924)))
 									store32(mem, uint32(v5), uint32(v15))
 									_ = m._snprintf(v3, v4, i32(34735), v5)
 									mem = m.memory
@@ -19444,7 +19471,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											goto l36
 										}
 									l34:
-										p44 := i32(47651)
+										p44 := i32(47709)
 										if v1 == i32(24) {
 											p44 = i32(33956)
 										}
@@ -19738,7 +19765,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																				}
 																			}
 																		l76:
-																			v17 = i32(46496)
+																			v17 = i32(46554)
 																			if v1 != i32(92) {
 																				goto l72
 																			}
@@ -19773,7 +19800,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															}
 														l77:
 															{
-																t102 := int32(load32(mem, uint64(uint32(i32(82720)+v21*i32(60)))+8))
+																t102 := int32(load32(mem, uint64(uint32(i32(82784)+v21*i32(60)))+8))
 																if t102 != i32(6) {
 																	goto l78
 																}
@@ -19803,7 +19830,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 																			}
 																		}
 																	l80:
-																		v17 = i32(46496)
+																		v17 = i32(46554)
 																		if v2 != i32(92) {
 																			goto l57
 																		}
@@ -19827,12 +19854,12 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 															goto l81
 														}
 													l72:
-														t108 := int32(load32(mem, uint64(uint32(i32(82720)+v21*i32(60)))+4))
+														t108 := int32(load32(mem, uint64(uint32(i32(82784)+v21*i32(60)))+4))
 														v1 = t108
 														goto l82
 													}
 												l81:
-													p109 := i32(47651)
+													p109 := i32(47709)
 													if v21 == i32(24) {
 														p109 = i32(33956)
 													}
@@ -19845,9 +19872,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 												store32(mem, uint64(uint32(v5))+196, uint32(v1))
 												store32(mem, uint64(uint32(v5))+192, uint32(v15))
 												t112 := v5
-												p111 := i32(74866)
+												p111 := i32(74924)
 												if v2 != 0 {
-													p111 = i32(74640)
+													p111 = i32(74698)
 												}
 												store32(mem, uint64(uint32(t112))+200, uint32(p111))
 												_ = m._snprintf(v3, v4, i32(34735), v5+i32(192))
@@ -19908,7 +19935,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+188, uint32(v18))
 											store32(mem, uint64(uint32(v5))+176, uint32(v15))
 											t55 := v5
-											p54 := i32(47651)
+											p54 := i32(47709)
 											if v21 == i32(24) {
 												p54 = i32(33956)
 											}
@@ -19916,9 +19943,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(t55))+180, uint32(v1))
 											t56 := int32(mem[uint32(v1)])
 											t58 := v5
-											p57 := i32(74866)
+											p57 := i32(74924)
 											if t56 != 0 {
-												p57 = i32(74640)
+												p57 = i32(74698)
 											}
 											store32(mem, uint64(uint32(t58))+184, uint32(p57))
 											_ = m._snprintf(v3, v4, i32(34735), v5+i32(176))
@@ -19938,9 +19965,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								goto l39
 							l32:
 								if v1 == 0 {
-									store32(mem, uint64(uint32(v5))+236, uint32(i32(55804)))
-									store32(mem, uint64(uint32(v5))+232, uint32(i32(74866)))
-									store32(mem, uint64(uint32(v5))+228, uint32(i32(74866)))
+									store32(mem, uint64(uint32(v5))+236, uint32(i32(55862)))
+									store32(mem, uint64(uint32(v5))+232, uint32(i32(74924)))
+									store32(mem, uint64(uint32(v5))+228, uint32(i32(74924)))
 									store32(mem, uint64(uint32(v5))+224, uint32(v15))
 									_ = m._snprintf(v3, v4, i32(34735), v5+i32(224))
 									mem = m.memory
@@ -19999,7 +20026,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 									goto l26
 								}
 								store32(mem, uint64(uint32(v5))+252, uint32(v18))
-								store32(mem, uint64(uint32(v5))+248, uint32(i32(74640)))
+								store32(mem, uint64(uint32(v5))+248, uint32(i32(74698)))
 								store32(mem, uint64(uint32(v5))+244, uint32(i32(33956)))
 								store32(mem, uint64(uint32(v5))+240, uint32(v15))
 								_ = m._snprintf(v3, v4, i32(34735), v5+i32(240))
@@ -20037,10 +20064,10 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								}
 								t126 := int32(load32(mem, uint32(t125+p124+i32(540))))
 								v1 = t126
-								store32(mem, uint64(uint32(v5))+92, uint32(i32(52791)))
+								store32(mem, uint64(uint32(v5))+92, uint32(i32(52849)))
 								store32(mem, uint64(uint32(v5))+80, uint32(v1))
 								t128 := v5
-								p127 := i32(47651)
+								p127 := i32(47709)
 								if v2 != 0 {
 									p127 = i32(33956)
 								}
@@ -20048,9 +20075,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 								store32(mem, uint64(uint32(t128))+84, uint32(v1))
 								t129 := int32(mem[uint32(v1)])
 								t131 := v5
-								p130 := i32(74866)
+								p130 := i32(74924)
 								if t129 != 0 {
-									p130 = i32(74640)
+									p130 = i32(74698)
 								}
 								store32(mem, uint64(uint32(t131))+88, uint32(p130))
 								_ = m._snprintf(v3, v4, i32(34735), v5+i32(80))
@@ -20072,7 +20099,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											if v2 == 0 {
 												goto l93
 											}
-											t143 := int32(load32(mem, uint32(i32(82720)+i32(184))))
+											t143 := int32(load32(mem, uint32(i32(82784)+i32(184))))
 											v1 = t143
 											t144 := int32(mem[uint32(v1)])
 											v2 = t144
@@ -20082,9 +20109,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 											store32(mem, uint64(uint32(v5))+36, uint32(v1))
 											store32(mem, uint64(uint32(v5))+32, uint32(v19))
 											t147 := v5
-											p146 := i32(74866)
+											p146 := i32(74924)
 											if v2 != 0 {
-												p146 = i32(74640)
+												p146 = i32(74698)
 											}
 											store32(mem, uint64(uint32(t147))+40, uint32(p146))
 											_ = m._snprintf(v3, v4, i32(34735), v5+i32(32))
@@ -20095,7 +20122,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 != 0 {
 											goto l93
 										}
-										t137 := int32(load32(mem, uint32(i32(82720)+i32(124))))
+										t137 := int32(load32(mem, uint32(i32(82784)+i32(124))))
 										v1 = t137
 										t138 := int32(mem[uint32(v1)])
 										v2 = t138
@@ -20105,9 +20132,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										store32(mem, uint64(uint32(v5))+52, uint32(v1))
 										store32(mem, uint64(uint32(v5))+48, uint32(v19))
 										t141 := v5
-										p140 := i32(74866)
+										p140 := i32(74924)
 										if v2 != 0 {
-											p140 = i32(74640)
+											p140 = i32(74698)
 										}
 										store32(mem, uint64(uint32(t141))+56, uint32(p140))
 										_ = m._snprintf(v3, v4, i32(34735), v5+i32(48))
@@ -20127,7 +20154,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										if v2 == 0 {
 											goto l94
 										}
-										t152 := int32(load32(mem, uint32(i32(82720)+i32(364))))
+										t152 := int32(load32(mem, uint32(i32(82784)+i32(364))))
 										v1 = t152
 										t153 := int32(mem[uint32(v1)])
 										v19 = t153
@@ -20141,9 +20168,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 										store32(mem, uint64(uint32(v5))+20, uint32(v1))
 										store32(mem, uint64(uint32(v5))+16, uint32(v2))
 										t158 := v5
-										p157 := i32(74866)
+										p157 := i32(74924)
 										if v19 != 0 {
-											p157 = i32(74640)
+											p157 = i32(74698)
 										}
 										store32(mem, uint64(uint32(t158))+24, uint32(p157))
 										_ = m._snprintf(v3, v4, i32(34735), v5+i32(16))
@@ -20169,7 +20196,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 					}
 				}
 			l46:
-				p161 := i32(47651)
+				p161 := i32(47709)
 				if v19 == i32(24) {
 					p161 = i32(33956)
 				}
@@ -20182,9 +20209,9 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint64(uint32(v5))+212, uint32(v1))
 			store32(mem, uint64(uint32(v5))+208, uint32(v15))
 			t164 := v5
-			p163 := i32(74866)
+			p163 := i32(74924)
 			if v2 != 0 {
-				p163 = i32(74640)
+				p163 = i32(74698)
 			}
 			store32(mem, uint64(uint32(t164))+216, uint32(p163))
 			_ = m._snprintf(v3, v4, i32(34735), v5+i32(208))
@@ -20206,7 +20233,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if uint32(v1) < uint32(i32(24)) {
 							goto l95
 						}
-						p167 := i32(47651)
+						p167 := i32(47709)
 						if v1 == i32(24) {
 							p167 = i32(33956)
 						}
@@ -20214,7 +20241,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 						goto l96
 					}
 				l95:
-					t168 := int32(load32(mem, uint64(uint32(i32(82720)+v1*i32(60)))+4))
+					t168 := int32(load32(mem, uint64(uint32(i32(82784)+v1*i32(60)))+4))
 					v9 = t168
 					if v9 == 0 {
 						goto l97
@@ -20360,20 +20387,20 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			if v8 != i32(26) {
 				goto l108
 			}
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75808)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75872)), uint32(i32(384)))
 			goto l109
 		l99:
-			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75808)), uint32(i32(384)))
+			memory_copy(mem, uint32(v5+i32(272)), uint32(i32(75872)), uint32(i32(384)))
 			if v9 != 0 {
 				goto l110
 			}
 		l109:
 			v20 = i32(33956)
-			v0 = i32(74866)
+			v0 = i32(74924)
 			v1 = i32(4)
 		l112:
 			{
-				t188 := int32(load32(mem, uint32(i32(82720)+v1)))
+				t188 := int32(load32(mem, uint32(i32(82784)+v1)))
 				v19 = t188
 				if v19 == 0 {
 					goto l111
@@ -20385,7 +20412,7 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 				store32(mem, uint64(uint32(v5))+128, uint32(v0))
 				_ = m._snprintf(v2+(v5+i32(272)), i32(384)-v2, i32(34875), v5+i32(128))
 				mem = m.memory
-				v0 = i32(74656)
+				v0 = i32(74714)
 				v20 = v19
 			}
 		l111:
@@ -20399,8 +20426,8 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 			store32(mem, uint64(uint32(v5))+112, uint32(v20))
 			_ = m._snprintf(v1+(v5+i32(272)), i32(384)-v1, i32(35734), v5+i32(112))
 			mem = m.memory
-			store32(mem, uint64(uint32(v5))+104, uint32(i32(74866)))
-			store32(mem, uint64(uint32(v5))+100, uint32(i32(74866)))
+			store32(mem, uint64(uint32(v5))+104, uint32(i32(74924)))
+			store32(mem, uint64(uint32(v5))+100, uint32(i32(74924)))
 			store32(mem, uint64(uint32(v5))+96, uint32(v15))
 			store32(mem, uint64(uint32(v5))+108, uint32(v5+i32(272)))
 			_ = m._snprintf(v3, v4, i32(34735), v5+i32(96))
@@ -20410,16 +20437,16 @@ func (m *Module) _rlk_settings_parse(v0, v1, v2, v3, v4 int32) int32 {
 		}
 	l110:
 		store32(mem, uint64(uint32(v5))+160, uint32(v9))
-		_ = m._snprintf(v5+i32(272), i32(384), i32(58585), v5+i32(160))
+		_ = m._snprintf(v5+i32(272), i32(384), i32(58643), v5+i32(160))
 		mem = m.memory
 		t195 := int32(mem[uint32(v17)])
 		v1 = t195
 		store32(mem, uint64(uint32(v5))+148, uint32(v17))
 		store32(mem, uint64(uint32(v5))+144, uint32(v15))
 		t197 := v5
-		p196 := i32(74866)
+		p196 := i32(74924)
 		if v1 != 0 {
-			p196 = i32(74640)
+			p196 = i32(74698)
 		}
 		store32(mem, uint64(uint32(t197))+152, uint32(p196))
 		store32(mem, uint64(uint32(v5))+156, uint32(v5+i32(272)))
@@ -21319,7 +21346,7 @@ l4:
 			goto l6
 		}
 	l10:
-		t27 := int32(mem[uint32(v1+i32(169))])
+		t27 := int32(mem[uint32(v1+i32(170))])
 		v1 = t27
 		p28 := i32(-7)
 		if v1 != 0 {
@@ -21619,7 +21646,7 @@ l1:
 		}
 		memory_zero(mem, uint32(v7), uint32(v6))
 		store32(mem, uint64(uint32(v7))+40, uint32(v0))
-		store32(mem, uint32(v7), uint32(i32(76192)))
+		store32(mem, uint32(v7), uint32(i32(76256)))
 		store32(mem, uint64(uint32(v7))+96, uint32(v7+v5))
 		t8 := int64(load64(mem, uint64(uint32(v0))+84))
 		store64(mem, uint64(uint32(v7))+68, uint64(t8))
@@ -21793,7 +21820,7 @@ l0:
 		v6 = v0 + v1*i32(40)
 		t12 := int32(mem[uint32(v6+i32(121))])
 		if t12 != 0 {
-			m.___assert_fail(i32(49855), i32(51577), i32(404), i32(42365))
+			m.___assert_fail(i32(49913), i32(51635), i32(404), i32(42365))
 			panic("unreachable")
 		}
 		t13 := int32(load32(mem, uint64(uint32(v0))+40))
@@ -22168,7 +22195,7 @@ l0:
 		t16 := int32(load32(mem, uint64(uint32(v0))+32))
 		v4 = t16
 		if v4 == 0 {
-			m.___assert_fail(i32(31509), i32(51577), i32(50), i32(40974))
+			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
 			panic("unreachable")
 		}
 		t17 := v0
@@ -22292,7 +22319,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 					}
 					t19 := int32(mem[uint32(v2+i32(-5))])
 					if t19 != 0 {
-						m.___assert_fail(i32(49855), i32(51577), i32(404), i32(42365))
+						m.___assert_fail(i32(49913), i32(51635), i32(404), i32(42365))
 						panic("unreachable")
 					}
 					t20 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -22319,7 +22346,7 @@ func (m *Module) _rlk_attempt_abandon(v0 int32) {
 		t27 := int32(load32(mem, uint64(uint32(v0))+32))
 		v2 = t27
 		if v2 == 0 {
-			m.___assert_fail(i32(31509), i32(51577), i32(50), i32(40974))
+			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
 			panic("unreachable")
 		}
 		t28 := v0
@@ -22538,7 +22565,7 @@ l0:
 				t14 := int32(load32(mem, uint64(uint32(v4))+4))
 				v5 = t14
 				t15 := int32(load32(mem, uint32(v5)))
-				if t15 != i32(76192) {
+				if t15 != i32(76256) {
 					goto l5
 				}
 				t16 := int32(mem[uint64(uint32(v5))+37])
@@ -22788,7 +22815,7 @@ l1:
 		t13 := int32(load32(mem, uint32(v1+i32(-72))))
 		v0 = t13
 		if v0 == 0 {
-			m.___assert_fail(i32(31509), i32(51577), i32(50), i32(40974))
+			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
 			panic("unreachable")
 		}
 		v1 = v1 + i32(-104)
@@ -23495,7 +23522,7 @@ l22:
 		}
 		v6 = p45
 		if uint32(t46) < uint32(v6) {
-			m.___assert_fail(i32(31509), i32(51577), i32(50), i32(40974))
+			m.___assert_fail(i32(31509), i32(51635), i32(50), i32(40974))
 			panic("unreachable")
 		}
 		t47 := v0
@@ -24685,7 +24712,7 @@ func (m *Module) _rlk_cluster_init(v0, v1, v2, v3, v4, v5 int32, v6 int64) {
 	mem := m.memory
 	{
 		if v6 == i64(0) {
-			m.___assert_fail(i32(63885), i32(51631), i32(124), i32(28876))
+			m.___assert_fail(i32(63943), i32(51689), i32(124), i32(28876))
 			panic("unreachable")
 		}
 		v8 = i32(0)
@@ -25093,7 +25120,7 @@ func (m *Module) _rlk_cluster_fini(v0 int32) {
 		if t0 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(55940), i32(51631), i32(210), i32(42375))
+		m.___assert_fail(i32(55998), i32(51689), i32(210), i32(42375))
 		panic("unreachable")
 	}
 l0:
@@ -28551,7 +28578,7 @@ func (m *Module) _rlk_group_answered(v0, v1, v2, v3, v4 int32) {
 		mem[uint64(uint32(v1))+566] = byte(i32(0))
 		t1 := int32(load32(mem, uint64(uint32(v1))+568))
 		store32(mem, uint64(uint32(v1))+568, uint32(t1+i32(1)))
-		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76200)), uint32(i32(196)))
+		memory_copy(mem, uint32(v1+i32(572)), uint32(i32(76264)), uint32(i32(196)))
 		m._rlk_term_wake(v0)
 		mem = m.memory
 		return
@@ -29015,7 +29042,7 @@ l1:
 						mem = m.memory
 					}
 				l26:
-					m._rlk_node_down(v10, i32(76396))
+					m._rlk_node_down(v10, i32(76460))
 					mem = m.memory
 					goto l27
 				}
@@ -29024,7 +29051,7 @@ l1:
 				if t81 == 0 {
 					goto l27
 				}
-				m._log_in_again(v10, i32(76592))
+				m._log_in_again(v10, i32(76656))
 				mem = m.memory
 			}
 		l27:
@@ -29076,7 +29103,7 @@ l1:
 							m._rlk_trace(v17, i32(27192), v2)
 							mem = m.memory
 							store64(mem, uint32(v10+i32(1600)), uint64(i64(0)))
-							m._log_in_again(v10, i32(76788))
+							m._log_in_again(v10, i32(76852))
 							mem = m.memory
 							goto l31
 						}
@@ -29492,7 +29519,7 @@ l1:
 					t180 := v9
 					v8 = t179 + i32(1)
 					store32(mem, uint64(uint32(t180))+568, uint32(v8))
-					memory_copy(mem, uint32(v9+i32(572)), uint32(i32(76984)), uint32(i32(196)))
+					memory_copy(mem, uint32(v9+i32(572)), uint32(i32(77048)), uint32(i32(196)))
 				}
 			l57:
 				v4 = i64(1)
@@ -29818,7 +29845,7 @@ l1:
 				v15 = t242
 			}
 		l78:
-			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(76984)), uint32(i32(196)))
+			memory_copy(mem, uint32(v2+i32(24)), uint32(i32(77048)), uint32(i32(196)))
 			{
 				if uint64(v15) > uint64(v1) {
 					goto l80
@@ -32480,7 +32507,7 @@ func (m *Module) _rlk_term_screen(v0, v1, v2 int32, v3 int64) int32 {
 		if uint64(v5) < uint64(v6) {
 			p6 = t5
 		}
-		p7 := i32(77232)
+		p7 := i32(77296)
 		if uint64(p6) > uint64(v3) {
 			p7 = t2
 		}
@@ -34495,7 +34522,7 @@ l8:
 		v6 = t78
 		t79 := int64(load64(mem, uint64(uint32(v0))+72))
 		t81 := v3 + i32(16)
-		p80 := i32(74866)
+		p80 := i32(74924)
 		if uint64(t79) < uint64(v4) {
 			p80 = i32(17330)
 		}
@@ -34644,7 +34671,7 @@ func (m *Module) _rlk_guard_rechecked(v0, v1 int32) int32 {
 		t19 := v2
 		p18 := i32(32253)
 		if uint64(v5) < uint64(v6) {
-			p18 = i32(74866)
+			p18 = i32(74924)
 		}
 		store32(mem, uint64(uint32(t19))+4, uint32(p18))
 		m._rlk_trace(v3, i32(34996), v2)
@@ -35073,7 +35100,7 @@ func (m *Module) _rlk_guard_admit(v0, v1 int32, v2 int64) {
 	t3 := v0
 	v5 = t2
 	mem[uint64(uint32(t3))+15] = byte(v5)
-	v4 = i32(74866)
+	v4 = i32(74924)
 	{
 		if v5 != 0 {
 			goto l0
@@ -38942,7 +38969,7 @@ func (m *Module) _rlk_local_queue_next(v0 int32) int32 {
 		if t8 != i32(252) {
 			goto l0
 		}
-		mem[uint32(v1+i32(169))] = byte(i32(252))
+		mem[uint32(v1+i32(170))] = byte(i32(252))
 	}
 l0:
 	return v1
@@ -39079,7 +39106,7 @@ func (m *Module) _rlk_local_queue_follow(v0 int32) int32 {
 				goto l1
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(v0))
-			t3 := int32(mem[uint32(v0+i32(169))])
+			t3 := int32(mem[uint32(v0+i32(170))])
 			mem[uint64(uint32(v2))+25] = byte(t3)
 			return i32(0)
 		}
@@ -39322,8 +39349,8 @@ func (m *Module) _release_remains(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		store64(mem, uint64(uint32(v1))+8, uint64(i64(19)))
-		store64(mem, uint32(v1), uint64(i64(19)))
+		store64(mem, uint64(uint32(v1))+8, uint64(i64(22)))
+		store64(mem, uint32(v1), uint64(i64(22)))
 		m._rlk_lock_carry_out(v0, v1)
 	}
 l0:
@@ -39548,8 +39575,8 @@ func (m *Module) _rlk_lock_release(v0, v1 int32) int32 {
 			if t15 == 0 {
 				goto l2
 			}
-			store64(mem, uint64(uint32(v2))+40, uint64(i64(19)))
-			store64(mem, uint64(uint32(v2))+16, uint64(i64(19)))
+			store64(mem, uint64(uint32(v2))+40, uint64(i64(22)))
+			store64(mem, uint64(uint32(v2))+16, uint64(i64(22)))
 			m._rlk_lock_carry_out(v0, v2+i32(16))
 			mem = m.memory
 		}
@@ -39589,6 +39616,25 @@ l0:
 	return v3
 }
 func (m *Module) _rlk_lock_leave(v0 int32) int32 {
+	var v1, v2 int32
+	t0 := m.___stack_pointer
+	v1 = t0 - i32(16)
+	m.___stack_pointer = v1
+	{
+		t1 := m._prepare_to_leave(v0)
+		v2 = t1
+		if v2 != 0 {
+			goto l0
+		}
+		store64(m.memory, uint64(uint32(v1))+8, uint64(i64(17)))
+		store64(m.memory, uint32(v1), uint64(i64(17)))
+		m._rlk_lock_carry_out(v0, v1)
+	}
+l0:
+	m.___stack_pointer = v1 + i32(16)
+	return v2
+}
+func (m *Module) _prepare_to_leave(v0 int32) int32 {
 	var v1, v2 int32
 	var v3 int64
 	t0 := m.___stack_pointer
@@ -39657,10 +39703,6 @@ func (m *Module) _rlk_lock_leave(v0 int32) int32 {
 		}
 	l3:
 		m._rlk_event_withdraw_lease(v0)
-		mem = m.memory
-		store64(mem, uint32(v1), uint64(i64(17)))
-		store64(mem, uint64(uint32(v1))+24, uint64(i64(17)))
-		m._rlk_lock_carry_out(v0, v1)
 		v2 = i32(0)
 	}
 l0:
@@ -39726,8 +39768,8 @@ func (m *Module) _rlk_lock_cancel(v0 int32) int32 {
 		goto l1
 	}
 l0:
-	store64(mem, uint64(uint32(v1))+8, uint64(i64(18)))
-	store64(mem, uint32(v1), uint64(i64(18)))
+	store64(mem, uint64(uint32(v1))+8, uint64(i64(21)))
+	store64(mem, uint32(v1), uint64(i64(21)))
 	m._rlk_lock_carry_out(v0, v1)
 	v0 = i32(0)
 l1:
@@ -39768,8 +39810,8 @@ l4:
 l5:
 	m._rlk_event_withdraw_lease(v0)
 	mem = m.memory
-	store64(mem, uint32(v3), uint64(i64(-0x8ffffffed)))
-	store64(mem, uint64(uint32(v3))+8, uint64(i64(-0x8ffffffed)))
+	store64(mem, uint32(v3), uint64(i64(-0x8ffffffea)))
+	store64(mem, uint64(uint32(v3))+8, uint64(i64(-0x8ffffffea)))
 	m._rlk_lock_carry_out(v0, v3)
 l2:
 	m.___stack_pointer = v3 + i32(16)
@@ -39781,7 +39823,7 @@ func (m *Module) _rlk_lock_end(v0, v1 int32) {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+12, uint32(v1))
-	store32(mem, uint64(uint32(v2))+8, uint32(i32(19)))
+	store32(mem, uint64(uint32(v2))+8, uint32(i32(22)))
 	t1 := int64(load64(mem, uint64(uint32(v2))+8))
 	store64(mem, uint32(v2), uint64(t1))
 	m._rlk_lock_carry_out(v0, v2)
@@ -39851,13 +39893,13 @@ func (m *Module) _rlk_lock_free(v0 int32) {
 		if t1 == 0 {
 			goto l0
 		}
-		m.___assert_fail(i32(50782), i32(51650), i32(218), i32(47597))
+		m.___assert_fail(i32(50840), i32(51708), i32(244), i32(47655))
 		mem = m.memory
 		panic("unreachable")
 	}
 l0:
-	store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x8ffffffed)))
-	store64(mem, uint32(v1), uint64(i64(-0x8ffffffed)))
+	store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x8ffffffea)))
+	store64(mem, uint32(v1), uint64(i64(-0x8ffffffea)))
 	m._rlk_lock_carry_out(v0, v1)
 	mem = m.memory
 	mem[uint64(uint32(v0))+16] = byte(i32(1))
@@ -39884,8 +39926,8 @@ func (m *Module) _rlk_cluster_drain(v0 int32) {
 				if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
 					goto l1
 				}
-				store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x9ffffffed)))
-				store64(mem, uint32(v1), uint64(i64(-0x9ffffffed)))
+				store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x9ffffffea)))
+				store64(mem, uint32(v1), uint64(i64(-0x9ffffffea)))
 				m._rlk_lock_carry_out(v0, v1)
 				mem = m.memory
 			}
@@ -39948,8 +39990,8 @@ func (m *Module) _rlk_cluster_close(v0 int32) {
 		}
 	l1:
 		{
-			store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x9ffffffed)))
-			store64(mem, uint32(v1), uint64(i64(-0x9ffffffed)))
+			store64(mem, uint64(uint32(v1))+8, uint64(i64(-0x9ffffffea)))
+			store64(mem, uint32(v1), uint64(i64(-0x9ffffffea)))
 			m._rlk_lock_carry_out(v0, v1)
 			mem = m.memory
 			t2 := int32(load32(mem, uint64(uint32(v0))+20))
@@ -40643,7 +40685,7 @@ func (m *Module) _rlk_names_free(v0 int32) {
 	{
 		t0 := int32(load32(mem, uint32(v0+i32(208))))
 		if t0 != 0 {
-			m.___assert_fail(i32(63859), i32(51614), i32(133), i32(47582))
+			m.___assert_fail(i32(63917), i32(51672), i32(133), i32(47640))
 			panic("unreachable")
 		}
 		{
@@ -41311,7 +41353,7 @@ func (m *Module) _rlk_node_answer(v0, v1, v2 int32, v3 int64) {
 	{
 		t1 := int32(mem[uint64(uint32(v1))+23])
 		if t1&i32(1) == 0 {
-			m.___assert_fail(i32(28264), i32(51703), i32(322), i32(36384))
+			m.___assert_fail(i32(28264), i32(51761), i32(322), i32(36384))
 			panic("unreachable")
 		}
 		{
@@ -41718,11 +41760,11 @@ l5:
 			if t26 != 0 {
 				goto l8
 			}
-			v5 = i32(74866)
+			v5 = i32(74924)
 			goto l9
 		}
 	l8:
-		v5 = i32(74581)
+		v5 = i32(74639)
 		t27 := int32(mem[uint64(uint32(v0))+16])
 		if t27 != 0 {
 			goto l9
@@ -42357,7 +42399,7 @@ l0:
 			v5 = t28
 			t29 := int32(load32(mem, uint32(v5)))
 			t30 := int32(load32(mem, uint64(uint32(t29))+4))
-			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77288))
+			m.t0[uint(t30)].(func(int32, int32, int32, int32))(v5, v0, v1, i32(77352))
 			mem = m.memory
 			t31 := int32(mem[uint64(uint32(v1))+22])
 			v5 = v1 + (i32(0)-t31)*i32(24)
@@ -42500,7 +42542,7 @@ l0:
 			v2 = t13
 			t14 := int32(load32(mem, uint32(v2)))
 			t15 := int32(load32(mem, uint64(uint32(t14))+4))
-			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77288))
+			m.t0[uint(t15)].(func(int32, int32, int32, int32))(v2, v0, v1, i32(77352))
 			mem = m.memory
 			t16 := int32(mem[uint64(uint32(v1))+22])
 			v2 = v1 + (i32(0)-t16)*i32(24)
@@ -42754,7 +42796,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 					v5 = t29
 					t30 := int32(load32(mem, uint32(v5)))
 					t31 := int32(load32(mem, uint64(uint32(t30))+4))
-					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77544))
+					m.t0[uint(t31)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77608))
 					mem = m.memory
 					t32 := int32(mem[uint64(uint32(v3))+22])
 					v12 = v3 + (i32(0)-t32)*i32(24)
@@ -42828,7 +42870,7 @@ func (m *Module) _rlk_node_expire(v0 int32, v1 int64) {
 				v5 = t51
 				t52 := int32(load32(mem, uint32(v5)))
 				t53 := int32(load32(mem, uint64(uint32(t52))+4))
-				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77544))
+				m.t0[uint(t53)].(func(int32, int32, int32, int32))(v5, v0, v3, i32(77608))
 				mem = m.memory
 			}
 		l8:
@@ -42856,7 +42898,7 @@ func (m *Module) _rlk_node_why_log_in_anew(v0 int32, v1 int64) int32 {
 			if t1 == 0 {
 				goto l1
 			}
-			v2 = i32(77344)
+			v2 = i32(77408)
 			t2 := int64(load64(mem, uint64(uint32(v0))+32))
 			if uint64(t2) <= uint64(v1) {
 				goto l0
@@ -43644,7 +43686,7 @@ func (m *Module) _rlk_node_unsubscribed(v0, v1, v2 int32) {
 	m._rlk_trace(v4, i32(35891), v3+i32(16))
 	mem = m.memory
 	t6 := v3
-	p5 := i32(74866)
+	p5 := i32(74924)
 	if v2 != 0 {
 		p5 = v2
 	}
@@ -47215,7 +47257,7 @@ func (m *Module) _rlk_probe_waits(v0 int32) int32 {
 				goto l3
 			}
 		l2:
-			t26 := m.fn476(v0+i32(232), v2)
+			t26 := m.fn477(v0+i32(232), v2)
 			mem = m.memory
 			if t26 != 0 {
 				goto l1
@@ -47266,7 +47308,7 @@ l1:
 l4:
 	return v2
 }
-func (m *Module) fn476(v0, v1 int32) int32 {
+func (m *Module) fn477(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -47568,6 +47610,182 @@ l1:
 		}
 	}
 }
+func (m *Module) _rlk_record_decide(v0, v1 int32) {
+	var v2, v3, v4, v5 int32
+	var v6, v7, v8, v9 int64
+	mem := m.memory
+	{
+		{
+			t0 := int32(load32(mem, uint32(v1+i32(268))))
+			t1 := int32(load32(mem, uint32(v1+i32(256))))
+			v2 = t1
+			v3 = t0 & v2
+			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+			t2 := int32(mem[uint32(v1+i32(276))])
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t2) {
+				goto l0
+			}
+			v3 = i32(-8)
+			v4 = i32(20)
+			t3 := int32(load32(mem, uint32(v1+i32(272))))
+			v5 = t3
+			if v5 == 0 {
+				goto l1
+			}
+			v2 = v5 & v2
+			v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
+			v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
+			t4 := int32(mem[uint32(v1+i32(277))])
+			if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) >= uint32(t4) {
+				goto l1
+			}
+		}
+	l0:
+		t5 := int64(load64(mem, uint64(uint32(v1))+192))
+		v6 = t5
+		t6 := int64(load64(mem, uint64(uint32(v1))+232))
+		v7 = t6
+		t7 := int64(load32(mem, uint32(v1+i32(84))))
+		t8 := int64(uint64(t7*i64(1000)) / uint64(i64(3)))
+		v8 = t8
+		v9 = i64(-1)
+		{
+			t9 := int32(mem[uint32(v1+i32(280))])
+			switch t9 {
+			default:
+				t10 := int32(load32(mem, uint64(uint32(v1))+216))
+				t11 := int64(load32(mem, uint32(t10+i32(32))))
+				v9 = t11 * i64(1000)
+				p12 := v8
+				if uint64(v9) < uint64(v8) {
+					p12 = v9
+				}
+				v8 = p12
+				fallthrough
+			case 1:
+				v9 = v7 - v6 + i64(10000)
+				p13 := v8
+				if uint64(v9) < uint64(v8) {
+					p13 = v9
+				}
+				v9 = p13 + v7
+				fallthrough
+			case 0:
+				m._rlk_lock_wake_at(v1, v9)
+				mem = m.memory
+				v4 = i32(0)
+				{
+					t14 := int32(mem[uint64(uint32(v1))+178])
+					if t14 != 0 {
+						goto l5
+					}
+					v3 = i32(0)
+					goto l1
+				}
+			l5:
+				v3 = i32(0)
+				t15 := int32(mem[uint64(uint32(v1))+280])
+				v1 = t15
+				if v1 == 0 {
+					goto l1
+				}
+				p16 := i32(-5)
+				if v1 == i32(1) {
+					p16 = i32(0)
+				}
+				v3 = p16
+				v4 = i32(19)
+			}
+		}
+	}
+l1:
+	store32(mem, uint64(uint32(v0))+4, uint32(v3))
+	store32(mem, uint32(v0), uint32(v4))
+}
+func (m *Module) _rlk_record_store(v0, v1 int32, v2 int64) {
+	var v3, v4 int64
+	mem := m.memory
+	{
+		t0 := int64(load64(mem, uint64(uint32(v1))+104))
+		v3 = t0
+		if uint64(v3) > uint64(v2) {
+			goto l0
+		}
+		store64(mem, uint32(v0), uint64(i64(-0x6ffffffec)))
+		return
+	}
+l0:
+	t1 := int32(load32(mem, uint64(uint32(v1))+224))
+	v4 = v2 ^ i64(-1) + v3
+	p2 := v4
+	if uint64(v4) > uint64(v3) {
+		p2 = i64(0)
+	}
+	t3 := int64(uint64(p2) / uint64(i64(1000)))
+	store32(mem, uint64(uint32(t1))+44, uint32(int32(t3)+i32(1)))
+	m._rlk_votes_open(v1, v2)
+	_ = m._rlk_votes_ask(v1, i32(-1), i32(1), v2)
+	m._rlk_record_decide(v0, v1)
+}
+func (m *Module) _rlk_record_heard(v0, v1, v2, v3 int32) {
+	var v4, v5, v6 int64
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint32(v3)))
+		v3 = t0
+		switch v3 {
+		case 0:
+			m._rlk_votes_note(v0, v1, i32(0), i32(1), v2)
+			mem = m.memory
+			return
+		case 2:
+			t1 := int32(load32(mem, uint64(uint32(v0))+216))
+			v3 = t1
+			t2 := int32(load32(mem, uint64(uint32(v3))+4))
+			t3 := int32(load32(mem, uint32(v3)))
+			t4 := int32(load32(mem, uint32(t3)))
+			t5 := m.t0[uint(t4)].(func(int32) int64)(t2)
+			mem = m.memory
+			v4 = t5
+			t6 := int32(load32(mem, uint64(uint32(v0))+224))
+			v3 = t6
+			t7 := int64(load64(mem, uint64(uint32(v0))+104))
+			t8 := v3
+			t9 := v4 ^ i64(-1)
+			v5 = t7
+			v6 = t9 + v5
+			p10 := v6
+			if uint64(v6) > uint64(v5) {
+				p10 = i64(0)
+			}
+			t11 := int64(uint64(p10) / uint64(i64(1000)))
+			store32(mem, uint64(uint32(t8))+44, uint32(int32(t11)+i32(1)))
+			t12 := int32(load32(mem, uint32(v0+i32(248))))
+			t13 := m._rlk_attempt_ask(v3, v1, i32(2), t12, v4)
+			mem = m.memory
+			v3 = t13
+			if v3 == 0 {
+				return
+			}
+			m._rlk_votes_note_failure(v0, v1, v3, i32(0))
+			mem = m.memory
+			return
+		case 1:
+			t14 := int32(mem[uint64(uint32(v2))+20])
+			t16 := v0
+			t17 := v1
+			p15 := i32(2)
+			if t14 == i32(1) {
+				p15 = i32(1)
+			}
+			m._rlk_votes_note(t16, t17, p15, i32(2), v2)
+			return
+		default:
+			m._rlk_votes_note_failure(v0, v1, v3, v2)
+		}
+	}
+}
 func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 	var v4, v5, v6, v7, v8, v9, v10, v11, v12, v13, v14 int32
 	t0 := m.___stack_pointer
@@ -47695,7 +47913,7 @@ func (m *Module) _rlk_retries_repeat(v0, v1, v2 int32, v3 int64) int32 {
 				}
 			l5:
 				v5 = i32(1)
-				t22 := m.fn480(v10, v6)
+				t22 := m.fn484(v10, v6)
 				mem = m.memory
 				if t22 == 0 {
 					goto l3
@@ -47930,7 +48148,7 @@ l24:
 	m.___stack_pointer = v4 + i32(16)
 	return v9
 }
-func (m *Module) fn480(v0, v1 int32) int32 {
+func (m *Module) fn484(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -48145,7 +48363,7 @@ func (m *Module) _rlk_retries_break_tie(v0 int32) int32 {
 				goto l0
 			}
 		l1:
-			t9 := m.fn480(v0+i32(232), v2)
+			t9 := m.fn484(v0+i32(232), v2)
 			mem = m.memory
 			if t9 == 0 {
 				goto l0
@@ -48498,7 +48716,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := int32(mem[uint32(v0+i32(169))])
+		t1 := int32(mem[uint32(v0+i32(170))])
 		if t1 != i32(252) {
 			goto l0
 		}
@@ -48579,7 +48797,7 @@ func (m *Module) _rlk_retries_came_too_soon(v0 int32) int32 {
 			return p20
 		}
 	l4:
-		t21 := m.fn480(v0+i32(232), v3)
+		t21 := m.fn484(v0+i32(232), v3)
 		v1 = t21
 	}
 l0:
@@ -49804,7 +50022,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l13
 										}
-										t40 := int32(load32(mem, uint32(v19<<2+i32(77600))))
+										t40 := int32(load32(mem, uint32(v19<<2+i32(77664))))
 										v18 = t40
 									}
 								l13:
@@ -49814,7 +50032,7 @@ func (m *Module) _serve(v0 int32) {
 										if uint32(v19) > uint32(i32(3)) {
 											goto l14
 										}
-										t42 := int32(load32(mem, uint32(v19<<2+i32(77600))))
+										t42 := int32(load32(mem, uint32(v19<<2+i32(77664))))
 										v17 = t42
 									}
 								l14:
@@ -50759,7 +50977,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l23
 					}
-					t62 := int32(load32(mem, uint32(v10<<2+i32(77600))))
+					t62 := int32(load32(mem, uint32(v10<<2+i32(77664))))
 					v7 = t62
 				}
 			l23:
@@ -50769,7 +50987,7 @@ func (m *Module) _rlk_slot_answered(v0, v1 int32) int32 {
 					if uint32(v10) > uint32(i32(3)) {
 						goto l24
 					}
-					t64 := int32(load32(mem, uint32(v10<<2+i32(77600))))
+					t64 := int32(load32(mem, uint32(v10<<2+i32(77664))))
 					v5 = t64
 				}
 			l24:
@@ -50993,7 +51211,7 @@ func (m *Module) _rlk_slots_init(v0, v1, v2, v3 int32) {
 	store32(mem, uint32(v0+i32(12)), uint32(v1))
 	store32(mem, uint64(uint32(v0))+8, uint32(v0))
 }
-func (m *Module) fn509(v0 int32, v1 int64) {
+func (m *Module) fn513(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
@@ -51381,7 +51599,7 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 		case 0:
 			m._rlk_acquire_heard(v0, v1, v2, v3)
 			mem = m.memory
-			goto l6
+			goto l7
 		case 2:
 			m._rlk_node_queue_heard(v4+i32(40), v0, v1, v2, v3)
 			mem = m.memory
@@ -51392,7 +51610,7 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 			}
 			t10 := int64(load32(mem, uint64(uint32(v4))+44))
 			store64(mem, uint64(uint32(v4))+48, uint64(t10<<32|int64(uint32(v2))))
-		l7:
+		l8:
 			{
 				t11 := int64(load64(mem, uint64(uint32(v4))+48))
 				store64(mem, uint64(uint32(v4))+16, uint64(t11))
@@ -51403,40 +51621,48 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 				v6 = t12
 				store64(mem, uint64(uint32(t13))+48, uint64(v6))
 				if int32(v6) != 0 {
-					goto l7
+					goto l8
 				}
 				goto l1
 			}
 		case 3, 4, 5:
 			m._rlk_lease_heard(v0, v1, v2, v3)
 			mem = m.memory
+			goto l7
+		case 6:
+			m._rlk_record_heard(v0, v1, v2, v3)
+			mem = m.memory
 		}
-	l6:
+	l7:
 		{
 			t14 := int32(mem[uint64(uint32(v0))+228])
 			switch t14 + i32(-2) {
 			case 0:
 				m._rlk_acquire_decide(v4+i32(32), v0)
 				mem = m.memory
-				goto l11
+				goto l13
 			case 4, 5:
 				m._rlk_lease_decide(v4+i32(32), v0)
 				mem = m.memory
-				goto l11
+				goto l13
+			case 6:
+				m._rlk_record_decide(v4+i32(32), v0)
+				mem = m.memory
+				goto l13
 			default:
 				store64(mem, uint64(uint32(v4))+32, uint64(i64(0)))
 			}
 		}
-	l11:
+	l13:
 		{
 			t15 := int32(load32(mem, uint64(uint32(v4))+32))
 			v5 = t15
 			if v5 == 0 {
-				goto l12
+				goto l14
 			}
 			t16 := int64(load32(mem, uint64(uint32(v4))+36))
 			store64(mem, uint64(uint32(v4))+48, uint64(t16<<32|int64(uint32(v5))))
-		l13:
+		l15:
 			{
 				t17 := int64(load64(mem, uint64(uint32(v4))+48))
 				store64(mem, uint64(uint32(v4))+8, uint64(t17))
@@ -51447,11 +51673,11 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 				v6 = t18
 				store64(mem, uint64(uint32(t19))+48, uint64(v6))
 				if int32(v6) != 0 {
-					goto l13
+					goto l15
 				}
 			}
 		}
-	l12:
+	l14:
 		t20 := int32(mem[uint64(uint32(v0))+228])
 		if t20 != i32(5) {
 			goto l1
@@ -51465,10 +51691,10 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 			t23 := m._rlk_loss_is_taken(t22)
 			mem = m.memory
 			if t23 == 0 {
-				goto l14
+				goto l16
 			}
 			store64(mem, uint64(uint32(v4))+48, uint64(i64(-0x7fffffff3)))
-		l15:
+		l17:
 			{
 				t24 := int64(load64(mem, uint64(uint32(v4))+48))
 				store64(mem, uint32(v4), uint64(t24))
@@ -51479,12 +51705,12 @@ func (m *Module) _on_answer(v0, v1, v2, v3 int32) {
 				v6 = t25
 				store64(mem, uint64(uint32(t26))+48, uint64(v6))
 				if int32(v6) != 0 {
-					goto l15
+					goto l17
 				}
 				goto l1
 			}
 		}
-	l14:
+	l16:
 		m._rlk_lease_note_missing(v0, v1, v2, v3)
 	}
 l1:
@@ -51495,10 +51721,10 @@ func (m *Module) _rlk_lock_is_in_transit(v0 int32) int32 {
 	{
 		t0 := int32(m.memory[uint64(uint32(v0))+228])
 		v1 = (t0 + i32(-1)) & i32(255)
-		if uint32(v1) >= uint32(i32(7)) {
+		if uint32(v1) >= uint32(i32(8)) {
 			goto l0
 		}
-		if i32_shr_u(i32(79), v1)&i32(1) == 0 {
+		if i32_shr_u(i32(207), v1)&i32(1) == 0 {
 			goto l0
 		}
 		return i32(1)
@@ -51531,1170 +51757,750 @@ l0:
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _carry_out(v0, v1, v2 int32) {
-	var v3 int32
-	var v4 int64
-	var v5, v6, v7, v8, v9, v10 int32
-	var v11, v12 int64
+	var v3, v4 int32
+	var v5 int64
+	var v6, v7, v8, v9, v10 int32
+	var v11 int64
 	t0 := m.___stack_pointer
-	v3 = t0 - i32(64)
+	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
 	{
 		{
-			{
+			t1 := int32(load32(mem, uint32(v2)))
+			v4 = t1
+			switch v4 + i32(-1) {
+			case 0:
+				t2 := int64(load64(mem, uint64(uint32(v1))+104))
+				v5 = t2
 				{
-					t1 := int32(load32(mem, uint32(v2)))
-					switch t1 + i32(-1) {
-					default:
-						goto l19
-					case 0:
-						t2 := int64(load64(mem, uint64(uint32(v1))+104))
-						v4 = t2
-						{
-							t3 := int32(load32(mem, uint64(uint32(v1))+220))
-							v2 = t3
-							t4 := int32(load32(mem, uint64(uint32(v2))+48))
-							if t4 != 0 {
-								goto l20
-							}
-							store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
+					t3 := int32(load32(mem, uint64(uint32(v1))+220))
+					v2 = t3
+					t4 := int32(load32(mem, uint64(uint32(v2))+48))
+					if t4 != 0 {
+						goto l12
+					}
+					store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
+				}
+			l12:
+				{
+					if v5 == 0 {
+						goto l13
+					}
+					t5 := m._rlk_local_queue_join(v1)
+					mem = m.memory
+					if t5 == 0 {
+						goto l13
+					}
+					mem[uint64(uint32(v1))+182] = byte(i32(1))
+					mem[uint64(uint32(v1))+228] = byte(i32(1))
+					m._rlk_votes_clear(v1)
+					mem = m.memory
+					m._rlk_lock_wake_at(v1, i64(-1))
+					mem = m.memory
+					store64(mem, uint32(v0), uint64(i64(0)))
+					goto l14
+				}
+			l13:
+				{
+					t6 := int64(load64(mem, uint64(uint32(v1))+104))
+					if t6 == 0 {
+						goto l15
+					}
+					t7 := m._rlk_admission_wait(v1)
+					mem = m.memory
+					if t7 == 0 {
+						goto l15
+					}
+					mem[uint64(uint32(v1))+228] = byte(i32(3))
+					{
+						t8 := int32(load32(mem, uint64(uint32(v1))+184))
+						if t8 != 0 {
+							goto l16
 						}
-					l20:
-						{
-							if v4 == 0 {
-								goto l21
-							}
-							t5 := m._rlk_local_queue_join(v1)
-							mem = m.memory
-							if t5 == 0 {
-								goto l21
-							}
-							mem[uint64(uint32(v1))+182] = byte(i32(1))
-							mem[uint64(uint32(v1))+228] = byte(i32(1))
-							m._rlk_votes_clear(v1)
-							mem = m.memory
-							m._rlk_lock_wake_at(v1, i64(-1))
-							mem = m.memory
-							store64(mem, uint32(v0), uint64(i64(0)))
-							goto l22
-						}
-					l21:
-						{
-							t6 := int64(load64(mem, uint64(uint32(v1))+104))
-							if t6 == 0 {
-								goto l23
-							}
-							t7 := m._rlk_admission_wait(v1)
-							mem = m.memory
-							if t7 == 0 {
-								goto l23
-							}
-							mem[uint64(uint32(v1))+228] = byte(i32(3))
-							{
-								t8 := int32(load32(mem, uint64(uint32(v1))+184))
-								if t8 != 0 {
-									goto l24
-								}
-								m._rlk_votes_clear(v1)
-								mem = m.memory
-							}
-						l24:
-							store64(mem, uint32(v0), uint64(i64(0)))
-							goto l22
-						}
-					l23:
-						m._new_round(v0, v1)
-						mem = m.memory
-						goto l22
-					case 1:
-						mem[uint64(uint32(v1))+182] = byte(i32(1))
-						mem[uint64(uint32(v1))+228] = byte(i32(1))
-						{
-							t9 := int32(load32(mem, uint64(uint32(v1))+220))
-							v2 = t9
-							t10 := int32(load32(mem, uint64(uint32(v2))+48))
-							if t10 != 0 {
-								goto l25
-							}
-							mem[uint64(uint32(v2))+25] = byte(i32(0))
-							t11 := int32(load32(mem, uint64(uint32(v1))+220))
-							store32(mem, uint64(uint32(t11))+32, uint32(i32(0)))
-						}
-					l25:
 						m._rlk_votes_clear(v1)
 						mem = m.memory
-						store64(mem, uint32(v0), uint64(i64(0)))
-						goto l22
-					case 2:
-						{
-							t12 := int64(load64(mem, uint64(uint32(v1))+104))
-							if t12 == 0 {
-								goto l26
-							}
-							t13 := m._rlk_admission_wait(v1)
-							mem = m.memory
-							if t13 == 0 {
-								goto l26
-							}
-							mem[uint64(uint32(v1))+228] = byte(i32(3))
-							{
-								t14 := int32(load32(mem, uint64(uint32(v1))+184))
-								if t14 != 0 {
-									goto l27
-								}
-								m._rlk_votes_clear(v1)
-								mem = m.memory
-							}
-						l27:
-							store64(mem, uint32(v0), uint64(i64(0)))
-							goto l22
-						}
-					l26:
-						m._try_now(v0, v1)
-						mem = m.memory
-						goto l22
-					case 3:
-						t15 := int32(load32(mem, uint64(uint32(v1))+224))
-						v2 = t15
-						t16 := int32(load32(mem, uint32(v2+i32(24))))
-						if t16 == 0 {
-							m._rlk_attempt_abandon(v2)
-							mem = m.memory
-							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-							m._new_round(v0, v1)
-							mem = m.memory
-							goto l22
-						}
-						store64(mem, uint32(v0), uint64(i64(5)))
-						goto l22
-					case 4:
-						{
-							t17 := int32(mem[uint32(v1+i32(94))])
-							if t17 == 0 {
-								goto l29
-							}
-							t18 := int32(load32(mem, uint64(uint32(v1))+216))
-							t19 := m._rlk_fence_propose(t18)
-							mem = m.memory
-							v4 = t19
-							t20 := int32(load32(mem, uint64(uint32(v1))+224))
-							store64(mem, uint64(uint32(t20))+80, uint64(v4))
-						}
-					l29:
-						m._rlk_node_queue_confirm(v1)
-						mem = m.memory
-						m._rlk_admission_leave(v1)
-						mem = m.memory
-						mem[uint64(uint32(v1))+228] = byte(i32(2))
-						m._rlk_acquire_ask(v0, v1, i32(0))
-						mem = m.memory
-						goto l22
-					case 5:
-						t21 := int32(load32(mem, uint64(uint32(v1))+224))
-						v2 = t21
-						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						t22 := m._join_node_queue(v1)
-						mem = m.memory
-						v1 = t22
-						m._rlk_attempt_abandon(v2)
-						mem = m.memory
-						store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-						t24 := v0
-						p23 := i32(8)
-						if v1 != 0 {
-							p23 = i32(0)
-						}
-						store32(mem, uint32(t24), uint32(p23))
-						goto l22
-					case 6:
-						t25 := int32(load32(mem, uint64(uint32(v2))+4))
-						v2 = t25
-						t26 := int32(load32(mem, uint64(uint32(v1))+216))
-						v5 = t26
-						t27 := int32(load32(mem, uint64(uint32(v5))+4))
-						t28 := int32(load32(mem, uint32(v5)))
-						t29 := int32(load32(mem, uint32(t28)))
-						t30 := m.t0[uint(t29)].(func(int32) int64)(t27)
-						mem = m.memory
-						v4 = t30
-						{
-							{
-								t31 := int32(load32(mem, uint64(uint32(v1))+224))
-								v6 = t31
-								if v6 != 0 {
-									goto l30
-								}
-								v5 = i32(0)
-								goto l31
-							}
-						l30:
-							t32 := int32(load32(mem, uint32(v6+i32(24))))
-							var p33 int32
-							if t32 != i32(0) {
-								p33 = 1
-							}
-							v5 = p33
-						}
-					l31:
-						v7 = i32(1)
-						{
-							if v2 != i32(-4) {
-								goto l32
-							}
-							if v5 != 0 {
-								goto l32
-							}
-							t34 := int64(load64(mem, uint64(uint32(v1))+104))
-							var p35 int32
-							if uint64(v4) >= uint64(t34) {
-								p35 = 1
-							}
-							v7 = p35
-						}
-					l32:
-						t36 := int32(mem[uint32(v1+i32(169))])
-						v8 = t36
-						t37 := int32(load32(mem, uint64(uint32(v1))+216))
-						v9 = t37
-						t38 := int32(load32(mem, uint64(uint32(v1))+184))
-						v10 = t38
-						t39 := m._redlock_strerror(v2)
-						mem = m.memory
-						store32(mem, uint64(uint32(v3))+4, uint32(t39))
-						store32(mem, uint32(v3), uint32(v10))
-						m._rlk_trace(v9, i32(35871), v3)
-						mem = m.memory
-						t40 := int32(load32(mem, uint64(uint32(v1))+216))
-						v9 = t40
-						v10 = v9 + i32(456)
-						t41 := int64(load64(mem, uint32(v10)))
-						t42 := v10
-						var p43 int32
-						if v2 == i32(-4) {
-							p43 = 1
-						}
-						store64(mem, uint32(t42), uint64(t41+int64(uint32(p43))))
-						v10 = v9 + i32(464)
-						t44 := int64(load64(mem, uint32(v10)))
-						t45 := v10
-						var p46 int32
-						if v2 == i32(-5) {
-							p46 = 1
-						}
-						store64(mem, uint32(t45), uint64(t44+int64(uint32(p46))))
-						v9 = v9 + i32(472)
-						t47 := int64(load64(mem, uint32(v9)))
-						t48 := v9
-						var p49 int32
-						if v2 == i32(-7) {
-							p49 = 1
-						}
-						store64(mem, uint32(t48), uint64(t47+int64(uint32(p49))))
-						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
-						store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
-						store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
-						m._rlk_votes_note_why(v1, v2)
-						mem = m.memory
-						v9 = v1 + i32(161)
-						t50 := int32(mem[uint32(v9)])
-						t51 := v9
-						v9 = t50
-						t52 := v9
-						t53 := v5
-						var p54 int32
-						if v9 == 0 {
-							p54 = 1
-						}
-						mem[uint32(t51)] = byte(t52 + t53&p54)
-						{
-							if v5|v7 != 0 {
-								goto l33
-							}
-							t55 := m._rlk_node_queue_is_open(v1)
-							mem = m.memory
-							v5 = t55
-						}
-					l33:
-						{
-							{
-								t56 := m._rlk_retries_repeat(v1, v2, v5, v4)
-								mem = m.memory
-								v9 = t56
-								if v9 == 0 {
-									goto l34
-								}
-								if v8&i32(255) != i32(252) {
-									goto l34
-								}
-								m._rlk_votes_note_why(v1, i32(-4))
-								mem = m.memory
-								v5 = i32(0)
-								goto l35
-							}
-						l34:
-							v5 = i32(0)
-							if v9|v7 != 0 {
-								goto l35
-							}
-							t57 := int32(load32(mem, uint64(uint32(v1))+220))
-							mem[uint64(uint32(t57))+24] = byte(i32(1))
-							t58 := m._join_node_queue(v1)
-							mem = m.memory
-							v5 = t58
-						}
-					l35:
-						if v6 == 0 {
-							goto l36
-						}
-						m._rlk_attempt_abandon(v6)
-						mem = m.memory
-					l36:
-						t59 := int32(load32(mem, uint64(uint32(v1))+216))
-						t60 := v1
-						v6 = t59
-						t61 := int32(load32(mem, uint64(uint32(v6))+4))
-						t62 := int32(load32(mem, uint32(v6)))
-						t63 := int32(load32(mem, uint32(t62)))
-						t64 := m.t0[uint(t63)].(func(int32) int64)(t61)
-						mem = m.memory
-						store64(mem, uint64(uint32(t60))+200, uint64(t64))
-						if v5 == 0 {
-							{
-								{
-									t65 := int32(mem[uint32(v1+i32(165))])
-									if t65 == 0 {
-										goto l38
-									}
-									t66 := int32(mem[uint32(v1+i32(163))])
-									if t66 != 0 {
-										goto l38
-									}
-									v11 = i64(-1)
-									goto l39
-								}
-							l38:
-								t67 := int64(load64(mem, uint64(uint32(v1))+104))
-								v11 = t67
-							}
-						l39:
-							if uint64(v11) > uint64(v4) {
-								if v9 == 0 {
-									mem[uint64(uint32(v1))+228] = byte(i32(3))
-									m._rlk_retries_back_off(v1, v4)
-									mem = m.memory
-									store64(mem, uint32(v0), uint64(i64(0)))
-									goto l22
-								}
-								m._repeat(v0, v1, v2)
-								mem = m.memory
-								goto l22
-							}
-							{
-								t68 := int32(int8(mem[uint64(uint32(v1))+169]))
-								v5 = t68
-								if v5 != i32(-4) {
-									goto l41
-								}
-								v2 = i32(-6)
-								t69 := int64(load64(mem, uint64(uint32(v1))+104))
-								if t69 != i64(0) {
-									goto l42
-								}
-							}
-						l41:
-							v2 = v5
-						l42:
-							m._acquire_is_over(v1, v2, v4)
-							mem = m.memory
-							store64(mem, uint32(v0), uint64(i64(0)))
-							goto l22
-						}
-						store64(mem, uint32(v0), uint64(i64(0)))
-						goto l22
-					case 7:
-						{
-							t70 := int32(load32(mem, uint64(uint32(v1))+224))
-							v2 = t70
-							if v2 == 0 {
-								goto l44
-							}
-							m._rlk_attempt_abandon(v2)
-							mem = m.memory
-							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						}
-					l44:
-						mem[uint32(v1+i32(164))] = byte(i32(1))
-						t71 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t71
-						t72 := int32(load32(mem, uint64(uint32(v2))+4))
-						t73 := int32(load32(mem, uint32(v2)))
-						t74 := int32(load32(mem, uint32(t73)))
-						t75 := m.t0[uint(t74)].(func(int32) int64)(t72)
-						mem = m.memory
-						v4 = t75
-						mem[uint64(uint32(v1))+228] = byte(i32(3))
-						m._rlk_retries_back_off(v1, v4)
-						mem = m.memory
-						goto l19
-					case 8:
-						t76 := int64(load64(mem, uint64(uint32(v1))+200))
-						v4 = t76
-						m._rlk_retries_drop_query(v1)
-						mem = m.memory
-						m._rlk_admission_leave(v1)
-						mem = m.memory
-						store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
-						store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
-						store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
-						t77 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t77
-						v5 = v2 + i32(448)
-						t78 := int64(load64(mem, uint32(v5)))
-						store64(mem, uint32(v5), uint64(t78+i64(1)))
-						t79 := int32(mem[uint64(uint32(v1))+182])
-						v2 = v2 + t79<<3 + i32(480)
-						t80 := int64(load64(mem, uint32(v2)))
-						store64(mem, uint32(v2), uint64(t80+i64(1)))
-						store64(mem, uint64(uint32(v1))+200, uint64(v4))
-						m._rlk_event_add(v1, i32(0), i32(0))
-						mem = m.memory
-						t81 := int32(load32(mem, uint64(uint32(v1))+220))
-						v2 = t81
-						store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
-						t82 := int64(load64(mem, uint64(uint32(v1))+200))
-						v4 = t82
-						{
-							{
-								t83 := int32(mem[uint32(v1+i32(96))])
-								if t83 != 0 {
-									goto l45
-								}
-								m._rlk_local_queue_keep(v1)
-								mem = m.memory
-								goto l46
-							}
-						l45:
-							t84 := int32(load32(mem, uint64(uint32(v2))+48))
-							if t84 != v1 {
-								goto l46
-							}
-							m._start_readers(v1, v4)
-							mem = m.memory
-						}
-					l46:
-						mem[uint64(uint32(v1))+228] = byte(i32(5))
-						m._rlk_lease_begin(v1, v4)
-						mem = m.memory
-						goto l19
-					case 9:
-						t85 := int32(load32(mem, uint64(uint32(v1))+224))
-						t86 := m._rlk_loss_is_taken(t85)
-						mem = m.memory
-						if t86 == 0 {
-							mem[uint64(uint32(v1))+228] = byte(i32(6))
-							m._rlk_lease_renew(v1)
-							mem = m.memory
-							{
-								t87 := int32(mem[uint64(uint32(v1))+228])
-								switch t87 + i32(-2) {
-								case 0:
-									m._rlk_acquire_decide(v0, v1)
-									mem = m.memory
-									goto l22
-								case 4, 5:
-									m._rlk_lease_decide(v0, v1)
-									mem = m.memory
-									goto l22
-								default:
-									store64(mem, uint32(v0), uint64(i64(0)))
-									goto l22
-								}
-							}
-						}
-						store64(mem, uint32(v0), uint64(i64(-0x7fffffff4)))
-						goto l22
-					case 10:
-						t88 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t88
-						t89 := int32(load32(mem, uint64(uint32(v2))+4))
-						t90 := int32(load32(mem, uint32(v2)))
-						t91 := int32(load32(mem, uint32(t90)))
-						t92 := m.t0[uint(t91)].(func(int32) int64)(t89)
-						mem = m.memory
-						v4 = t92
-						v2 = i32(0)
-						{
-							t93 := int32(mem[uint64(uint32(v1))+228])
-							if t93 != i32(6) {
-								goto l51
-							}
-							t94 := int64(load64(mem, uint64(uint32(v1))+208))
-							var p95 int32
-							if t94 == 0 {
-								p95 = 1
-							}
-							v2 = p95
-						}
-					l51:
-						m._rlk_lease_prolong(v0, v1, v4)
-						mem = m.memory
-						t96 := int32(load32(mem, uint32(v0)))
-						if t96 != 0 {
-							goto l22
-						}
-						t97 := int32(load32(mem, uint64(uint32(v1))+216))
-						v0 = t97 + i32(528)
-						t98 := int64(load64(mem, uint32(v0)))
-						store64(mem, uint32(v0), uint64(t98+i64(1)))
-						if v2 == 0 {
-							goto l52
-						}
-						mem[uint64(uint32(v1))+179] = byte(i32(1))
-						m._begin_hold(v1, v4)
-						mem = m.memory
-						goto l53
-					l52:
-						mem[uint64(uint32(v1))+228] = byte(i32(5))
-						m._rlk_lease_go_on(v1, v4)
-						mem = m.memory
-					l53:
-						m._extend_is_over(v1, i32(0))
-						mem = m.memory
-						goto l22
-					case 11:
-						t99 := int32(load32(mem, uint64(uint32(v1))+216))
-						v5 = t99
-						v6 = v5 + i32(536)
-						t100 := int64(load64(mem, uint32(v6)))
-						store64(mem, uint32(v6), uint64(t100+i64(1)))
-						t101 := int32(load32(mem, uint64(uint32(v2))+4))
-						t102 := v3
-						v2 = t101
-						t103 := m._redlock_strerror(v2)
-						mem = m.memory
-						store32(mem, uint64(uint32(t102))+16, uint32(t103))
-						m._rlk_trace(v5, i32(36076), v3+i32(16))
-						mem = m.memory
-						{
-							t104 := int32(mem[uint64(uint32(v1))+228])
-							if t104 != i32(6) {
-								goto l54
-							}
-							t105 := int64(load64(mem, uint64(uint32(v1))+208))
-							if t105 != i64(0) {
-								goto l54
-							}
-							t106 := int32(load32(mem, uint64(uint32(v1))+224))
-							m._rlk_attempt_leave(t106)
-							mem = m.memory
-							mem[uint64(uint32(v1))+228] = byte(i32(0))
-							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-							t107 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_timer_stop(t107+i32(96), v1+i32(40))
-							mem = m.memory
-							goto l55
-						}
-					l54:
-						if v2 != i32(-8) {
-							goto l56
-						}
-						m._lose_lease(v1, i32(-8))
-						mem = m.memory
-						goto l55
-					l56:
-						mem[uint64(uint32(v1))+180] = byte(v2)
-						mem[uint64(uint32(v1))+228] = byte(i32(5))
-						m._rlk_lease_not_renewed(v1)
-						mem = m.memory
-					l55:
-						t108 := int32(mem[uint64(uint32(v1))+177])
-						if t108 == 0 {
+					}
+				l16:
+					store64(mem, uint32(v0), uint64(i64(0)))
+					goto l14
+				}
+			l15:
+				m._new_round(v0, v1)
+				mem = m.memory
+				goto l14
+			case 1:
+				mem[uint64(uint32(v1))+182] = byte(i32(1))
+				mem[uint64(uint32(v1))+228] = byte(i32(1))
+				{
+					t9 := int32(load32(mem, uint64(uint32(v1))+220))
+					v2 = t9
+					t10 := int32(load32(mem, uint64(uint32(v2))+48))
+					if t10 != 0 {
+						goto l17
+					}
+					mem[uint64(uint32(v2))+25] = byte(i32(0))
+					t11 := int32(load32(mem, uint64(uint32(v1))+220))
+					store32(mem, uint64(uint32(t11))+32, uint32(i32(0)))
+				}
+			l17:
+				m._rlk_votes_clear(v1)
+				mem = m.memory
+				store64(mem, uint32(v0), uint64(i64(0)))
+				goto l14
+			case 2:
+				{
+					t12 := int64(load64(mem, uint64(uint32(v1))+104))
+					if t12 == 0 {
+						goto l18
+					}
+					t13 := m._rlk_admission_wait(v1)
+					mem = m.memory
+					if t13 == 0 {
+						goto l18
+					}
+					mem[uint64(uint32(v1))+228] = byte(i32(3))
+					{
+						t14 := int32(load32(mem, uint64(uint32(v1))+184))
+						if t14 != 0 {
 							goto l19
 						}
-						mem[uint64(uint32(v1))+177] = byte(i32(0))
-						t109 := int32(load32(mem, uint64(uint32(v1))+216))
-						t110 := v1
-						v5 = t109
-						t111 := int32(load32(mem, uint64(uint32(v5))+4))
-						t112 := int32(load32(mem, uint32(v5)))
+						m._rlk_votes_clear(v1)
+						mem = m.memory
+					}
+				l19:
+					store64(mem, uint32(v0), uint64(i64(0)))
+					goto l14
+				}
+			l18:
+				m._try_now(v0, v1)
+				mem = m.memory
+				goto l14
+			case 3:
+				t15 := int32(load32(mem, uint64(uint32(v1))+224))
+				v2 = t15
+				t16 := int32(load32(mem, uint32(v2+i32(24))))
+				if t16 == 0 {
+					m._rlk_attempt_abandon(v2)
+					mem = m.memory
+					store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+					m._new_round(v0, v1)
+					mem = m.memory
+					goto l14
+				}
+				store64(mem, uint32(v0), uint64(i64(5)))
+				goto l14
+			case 4:
+				{
+					t17 := int32(mem[uint32(v1+i32(94))])
+					if t17 == 0 {
+						goto l21
+					}
+					t18 := int32(load32(mem, uint64(uint32(v1))+216))
+					t19 := m._rlk_fence_propose(t18)
+					mem = m.memory
+					v5 = t19
+					t20 := int32(load32(mem, uint64(uint32(v1))+224))
+					store64(mem, uint64(uint32(t20))+80, uint64(v5))
+				}
+			l21:
+				m._rlk_node_queue_confirm(v1)
+				mem = m.memory
+				m._rlk_admission_leave(v1)
+				mem = m.memory
+				mem[uint64(uint32(v1))+228] = byte(i32(2))
+				m._rlk_acquire_ask(v0, v1, i32(0))
+				mem = m.memory
+				goto l14
+			case 5:
+				t21 := int32(load32(mem, uint64(uint32(v1))+224))
+				v2 = t21
+				store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+				t22 := m._join_node_queue(v1)
+				mem = m.memory
+				v1 = t22
+				m._rlk_attempt_abandon(v2)
+				mem = m.memory
+				store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
+				t24 := v0
+				p23 := i32(8)
+				if v1 != 0 {
+					p23 = i32(0)
+				}
+				store32(mem, uint32(t24), uint32(p23))
+				goto l14
+			case 6:
+				t25 := int32(load32(mem, uint64(uint32(v2))+4))
+				v2 = t25
+				t26 := int32(load32(mem, uint64(uint32(v1))+216))
+				v4 = t26
+				t27 := int32(load32(mem, uint64(uint32(v4))+4))
+				t28 := int32(load32(mem, uint32(v4)))
+				t29 := int32(load32(mem, uint32(t28)))
+				t30 := m.t0[uint(t29)].(func(int32) int64)(t27)
+				mem = m.memory
+				v5 = t30
+				{
+					{
+						t31 := int32(load32(mem, uint64(uint32(v1))+224))
+						v6 = t31
+						if v6 != 0 {
+							goto l22
+						}
+						v4 = i32(0)
+						goto l23
+					}
+				l22:
+					t32 := int32(load32(mem, uint32(v6+i32(24))))
+					var p33 int32
+					if t32 != i32(0) {
+						p33 = 1
+					}
+					v4 = p33
+				}
+			l23:
+				v7 = i32(1)
+				{
+					if v2 != i32(-4) {
+						goto l24
+					}
+					if v4 != 0 {
+						goto l24
+					}
+					t34 := int64(load64(mem, uint64(uint32(v1))+104))
+					var p35 int32
+					if uint64(v5) >= uint64(t34) {
+						p35 = 1
+					}
+					v7 = p35
+				}
+			l24:
+				t36 := int32(mem[uint32(v1+i32(170))])
+				v8 = t36
+				t37 := int32(load32(mem, uint64(uint32(v1))+216))
+				v9 = t37
+				t38 := int32(load32(mem, uint64(uint32(v1))+184))
+				v10 = t38
+				t39 := m._redlock_strerror(v2)
+				mem = m.memory
+				store32(mem, uint64(uint32(v3))+4, uint32(t39))
+				store32(mem, uint32(v3), uint32(v10))
+				m._rlk_trace(v9, i32(35871), v3)
+				mem = m.memory
+				t40 := int32(load32(mem, uint64(uint32(v1))+216))
+				v9 = t40
+				v10 = v9 + i32(456)
+				t41 := int64(load64(mem, uint32(v10)))
+				t42 := v10
+				var p43 int32
+				if v2 == i32(-4) {
+					p43 = 1
+				}
+				store64(mem, uint32(t42), uint64(t41+int64(uint32(p43))))
+				v10 = v9 + i32(464)
+				t44 := int64(load64(mem, uint32(v10)))
+				t45 := v10
+				var p46 int32
+				if v2 == i32(-5) {
+					p46 = 1
+				}
+				store64(mem, uint32(t45), uint64(t44+int64(uint32(p46))))
+				v9 = v9 + i32(472)
+				t47 := int64(load64(mem, uint32(v9)))
+				t48 := v9
+				var p49 int32
+				if v2 == i32(-7) {
+					p49 = 1
+				}
+				store64(mem, uint32(t48), uint64(t47+int64(uint32(p49))))
+				store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+				store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
+				store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
+				store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
+				m._rlk_votes_note_why(v1, v2)
+				mem = m.memory
+				v9 = v1 + i32(161)
+				t50 := int32(mem[uint32(v9)])
+				t51 := v9
+				v9 = t50
+				t52 := v9
+				t53 := v4
+				var p54 int32
+				if v9 == 0 {
+					p54 = 1
+				}
+				mem[uint32(t51)] = byte(t52 + t53&p54)
+				{
+					if v4|v7 != 0 {
+						goto l25
+					}
+					t55 := m._rlk_node_queue_is_open(v1)
+					mem = m.memory
+					v4 = t55
+				}
+			l25:
+				{
+					{
+						t56 := m._rlk_retries_repeat(v1, v2, v4, v5)
+						mem = m.memory
+						v9 = t56
+						if v9 == 0 {
+							goto l26
+						}
+						if v8&i32(255) != i32(252) {
+							goto l26
+						}
+						m._rlk_votes_note_why(v1, i32(-4))
+						mem = m.memory
+						v4 = i32(0)
+						goto l27
+					}
+				l26:
+					v4 = i32(0)
+					if v9|v7 != 0 {
+						goto l27
+					}
+					t57 := int32(load32(mem, uint64(uint32(v1))+220))
+					mem[uint64(uint32(t57))+24] = byte(i32(1))
+					t58 := m._join_node_queue(v1)
+					mem = m.memory
+					v4 = t58
+				}
+			l27:
+				if v6 == 0 {
+					goto l28
+				}
+				m._rlk_attempt_abandon(v6)
+				mem = m.memory
+			l28:
+				t59 := int32(load32(mem, uint64(uint32(v1))+216))
+				t60 := v1
+				v6 = t59
+				t61 := int32(load32(mem, uint64(uint32(v6))+4))
+				t62 := int32(load32(mem, uint32(v6)))
+				t63 := int32(load32(mem, uint32(t62)))
+				t64 := m.t0[uint(t63)].(func(int32) int64)(t61)
+				mem = m.memory
+				store64(mem, uint64(uint32(t60))+200, uint64(t64))
+				if v4 == 0 {
+					{
+						t65 := int32(mem[uint32(v1+i32(169))])
+						if t65 == 0 {
+							goto l30
+						}
+						var p66 int32
+						if v2 == i32(-4) {
+							p66 = 1
+						}
+						if p66&(v9^i32(1)) == 0 {
+							goto l30
+						}
+						t67 := int32(load32(mem, uint64(uint32(v1))+216))
+						t68 := int64(load32(mem, uint32(t67+i32(16))))
+						v11 = t68
+						mem[uint32(v1+i32(167))] = byte(i32(1))
+						t69 := v1
+						v11 = v5 + v11*i64(4000)
+						p70 := v11
+						if uint64(v11) < uint64(v5) {
+							p70 = i64(-1)
+						}
+						store64(mem, uint64(uint32(t69))+104, uint64(p70))
+					}
+				l30:
+					{
+						{
+							t71 := int32(mem[uint32(v1+i32(165))])
+							if t71 == 0 {
+								goto l31
+							}
+							t72 := int32(mem[uint32(v1+i32(163))])
+							if t72 != 0 {
+								goto l31
+							}
+							v11 = i64(-1)
+							goto l32
+						}
+					l31:
+						t73 := int64(load64(mem, uint64(uint32(v1))+104))
+						v11 = t73
+					}
+				l32:
+					if uint64(v11) > uint64(v5) {
+						if v9 == 0 {
+							mem[uint64(uint32(v1))+228] = byte(i32(3))
+							m._rlk_retries_back_off(v1, v5)
+							mem = m.memory
+							store64(mem, uint32(v0), uint64(i64(0)))
+							goto l14
+						}
+						m._repeat(v0, v1, v2)
+						mem = m.memory
+						goto l14
+					}
+					{
+						t74 := int32(int8(mem[uint64(uint32(v1))+170]))
+						v4 = t74
+						if v4 != i32(-4) {
+							goto l34
+						}
+						v2 = i32(-6)
+						t75 := int64(load64(mem, uint64(uint32(v1))+104))
+						if t75 != i64(0) {
+							goto l35
+						}
+					}
+				l34:
+					v2 = v4
+				l35:
+					m._acquire_is_over(v1, v2, v5)
+					mem = m.memory
+					store64(mem, uint32(v0), uint64(i64(0)))
+					goto l14
+				}
+				store64(mem, uint32(v0), uint64(i64(0)))
+				goto l14
+			case 7:
+				{
+					t76 := int32(load32(mem, uint64(uint32(v1))+224))
+					v2 = t76
+					if v2 == 0 {
+						goto l37
+					}
+					m._rlk_attempt_abandon(v2)
+					mem = m.memory
+					store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+				}
+			l37:
+				mem[uint32(v1+i32(164))] = byte(i32(1))
+				t77 := int32(load32(mem, uint64(uint32(v1))+216))
+				v2 = t77
+				t78 := int32(load32(mem, uint64(uint32(v2))+4))
+				t79 := int32(load32(mem, uint32(v2)))
+				t80 := int32(load32(mem, uint32(t79)))
+				t81 := m.t0[uint(t80)].(func(int32) int64)(t78)
+				mem = m.memory
+				v5 = t81
+				mem[uint64(uint32(v1))+228] = byte(i32(3))
+				m._rlk_retries_back_off(v1, v5)
+				mem = m.memory
+				goto l38
+			case 8:
+				t82 := int64(load64(mem, uint64(uint32(v1))+200))
+				v5 = t82
+				m._rlk_retries_drop_query(v1)
+				mem = m.memory
+				m._rlk_admission_leave(v1)
+				mem = m.memory
+				store64(mem, uint32(v1+i32(120)), uint64(i64(0)))
+				store32(mem, uint32(v1+i32(156)), uint32(i32(0)))
+				store64(mem, uint32(v1+i32(128)), uint64(i64(0)))
+				t83 := int32(load32(mem, uint64(uint32(v1))+216))
+				v2 = t83
+				v4 = v2 + i32(448)
+				t84 := int64(load64(mem, uint32(v4)))
+				store64(mem, uint32(v4), uint64(t84+i64(1)))
+				t85 := int32(mem[uint64(uint32(v1))+182])
+				v2 = v2 + t85<<3 + i32(480)
+				t86 := int64(load64(mem, uint32(v2)))
+				store64(mem, uint32(v2), uint64(t86+i64(1)))
+				store64(mem, uint64(uint32(v1))+200, uint64(v5))
+				m._rlk_event_add(v1, i32(0), i32(0))
+				mem = m.memory
+				t87 := int32(load32(mem, uint64(uint32(v1))+220))
+				v2 = t87
+				store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
+				t88 := int64(load64(mem, uint64(uint32(v1))+200))
+				v5 = t88
+				{
+					{
+						t89 := int32(mem[uint32(v1+i32(96))])
+						if t89 != 0 {
+							goto l39
+						}
+						m._rlk_local_queue_keep(v1)
+						mem = m.memory
+						goto l40
+					}
+				l39:
+					t90 := int32(load32(mem, uint64(uint32(v2))+48))
+					if t90 != v1 {
+						goto l40
+					}
+					m._start_readers(v1, v5)
+					mem = m.memory
+				}
+			l40:
+				mem[uint64(uint32(v1))+228] = byte(i32(5))
+				m._rlk_lease_begin(v1, v5)
+				mem = m.memory
+				goto l38
+			case 20:
+				t91 := int32(mem[uint64(uint32(v1))+228])
+				v2 = t91
+				if uint32((v2+i32(-1))&i32(255)) > uint32(i32(3)) {
+					{
+						{
+							if v2&i32(255) != i32(6) {
+								goto l42
+							}
+							t98 := int64(load64(mem, uint64(uint32(v1))+208))
+							if t98 == 0 {
+								goto l43
+							}
+						}
+					l42:
+						t99 := int32(mem[uint64(uint32(v1))+179])
+						if t99 == 0 {
+							t125 := int32(mem[uint64(uint32(v1))+177])
+							if t125 == 0 {
+								goto l38
+							}
+							mem[uint64(uint32(v1))+177] = byte(i32(0))
+							t126 := int32(load32(mem, uint64(uint32(v1))+216))
+							t127 := v1
+							v2 = t126
+							t128 := int32(load32(mem, uint64(uint32(v2))+4))
+							t129 := int32(load32(mem, uint32(v2)))
+							t130 := int32(load32(mem, uint32(t129)))
+							t131 := m.t0[uint(t130)].(func(int32) int64)(t128)
+							mem = m.memory
+							store64(mem, uint64(uint32(t127))+200, uint64(t131))
+							m._rlk_event_add(v1, i32(1), i32(-9))
+							mem = m.memory
+							goto l38
+						}
+					}
+				l43:
+					{
+						{
+							{
+								{
+									t100 := int32(mem[uint64(uint32(v1))+228])
+									if t100 != i32(6) {
+										goto l45
+									}
+									t101 := int64(load64(mem, uint64(uint32(v1))+208))
+									if t101 != i64(0) {
+										goto l45
+									}
+									store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
+									goto l46
+								}
+							l45:
+								store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
+								t102 := int32(mem[uint64(uint32(v1))+179])
+								if t102 == 0 {
+									goto l47
+								}
+							}
+						l46:
+							t103 := int32(load32(mem, uint64(uint32(v1))+224))
+							m._rlk_attempt_leave(t103)
+							mem = m.memory
+							v2 = v1 + i32(224)
+							goto l48
+						}
+					l47:
+						t104 := int32(load32(mem, uint64(uint32(v1))+224))
+						v4 = t104
+						if v4 == 0 {
+							goto l49
+						}
+						v2 = v1 + i32(224)
+						m._rlk_attempt_abandon(v4)
+						mem = m.memory
+					}
+				l48:
+					store32(mem, uint32(v2), uint32(i32(0)))
+				l49:
+					mem[uint64(uint32(v1))+228] = byte(i32(0))
+					t105 := int32(load32(mem, uint64(uint32(v1))+216))
+					m._rlk_timer_stop(t105+i32(96), v1+i32(40))
+					mem = m.memory
+					{
+						t106 := int32(load32(mem, uint64(uint32(v1))+220))
+						t107 := int32(load32(mem, uint64(uint32(t106))+48))
+						v2 = t107
+						if v2 == 0 {
+							goto l50
+						}
+						if v2 == v1 {
+							goto l50
+						}
+						t108 := int32(mem[uint64(uint32(v2))+228])
+						if t108 != i32(3) {
+							goto l50
+						}
+						t109 := int32(load32(mem, uint64(uint32(v2))+184))
+						if t109 == 0 {
+							goto l50
+						}
+						t110 := int32(load32(mem, uint64(uint32(v2))+216))
+						v4 = t110
+						t111 := int32(load32(mem, uint64(uint32(v4))+4))
+						t112 := int32(load32(mem, uint32(v4)))
 						t113 := int32(load32(mem, uint32(t112)))
 						t114 := m.t0[uint(t113)].(func(int32) int64)(t111)
 						mem = m.memory
-						store64(mem, uint64(uint32(t110))+200, uint64(t114))
-						m._rlk_event_add(v1, i32(1), v2)
+						m._rlk_timer_set(v4+i32(96), v2+i32(40), t114)
 						mem = m.memory
-						goto l19
-					case 12:
-						t115 := int32(load32(mem, uint64(uint32(v2))+4))
-						m._lose_lease(v1, t115)
-						mem = m.memory
-						goto l19
-					case 13:
-						t116 := int32(load32(mem, uint64(uint32(v1))+224))
-						t117 := int32(load32(mem, uint32(v1+i32(252))))
-						m._rlk_loss_round_over(t116, t117)
-						mem = m.memory
-						{
-							t118 := int32(load32(mem, uint64(uint32(v1))+224))
-							t119 := int32(mem[uint64(uint32(t118))+37])
-							if t119&i32(32) != 0 {
-								goto l57
-							}
-							t120 := int32(load32(mem, uint64(uint32(v1))+216))
-							t121 := int32(mem[uint64(uint32(t120))+434])
-							if t121 != 0 {
-								goto l57
-							}
-							t122 := int64(load64(mem, uint64(uint32(v1))+208))
-							v12 = t122
-							t123 := int64(load64(mem, uint64(uint32(v1))+192))
-							t124 := v12
-							v4 = t123
-							v11 = v4 + i64(2000)
-							p125 := v11
-							if uint64(v11) < uint64(v4) {
-								p125 = i64(-1)
-							}
-							if uint64(t124) <= uint64(p125) {
-								goto l57
-							}
-							{
-								t126 := int32(load32(mem, uint64(uint32(v1))+220))
-								t127 := int32(load32(mem, uint64(uint32(t126))+52))
-								v2 = t127
-								if v2 == 0 {
-									goto l58
-								}
-								t128 := int32(mem[uint32(v2+i32(167))])
-								if t128 != 0 {
-									goto l57
-								}
-							}
-						l58:
-							t129 := m._rlk_local_queue_succeed(v1, v4)
-							mem = m.memory
-							v2 = t129
-							if v2 == 0 {
-								goto l57
-							}
-							store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
-							t130 := m._rlk_copies_missing(v1)
-							mem = m.memory
-							v5 = t130
-							mem[uint64(uint32(v1))+228] = byte(i32(0))
-							t131 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_timer_stop(t131+i32(96), v1+i32(40))
-							mem = m.memory
-							t132 := int32(load32(mem, uint64(uint32(v1))+216))
-							m._rlk_trace(t132, i32(28612), i32(0))
-							mem = m.memory
-							t133 := int32(load32(mem, uint64(uint32(v1))+224))
-							store32(mem, uint64(uint32(v2))+224, uint32(t133))
-							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-							t134 := int32(load32(mem, uint64(uint32(v2))+224))
-							t135 := int32(load32(mem, uint32(v2+i32(84))))
-							m._rlk_attempt_pass(t134, v2, t135)
-							mem = m.memory
-							{
-								t136 := int32(mem[uint32(v2+i32(94))])
-								if t136 == 0 {
-									t138 := m._rlk_lease_is_long_enough(v2, v12-v4)
-									mem = m.memory
-									if t138 == 0 {
-										t139 := int32(load32(mem, uint64(uint32(v2))+224))
-										v5 = t139
-										t140 := int32(mem[uint64(uint32(v2))+94])
-										if t140 != 0 {
-											goto l60
-										}
-										v4 = i64(0)
-										goto l63
-									}
-									m._hold_at_once(v2, v5, v12, v4)
-									mem = m.memory
-									goto l62
-								}
-								t137 := int32(load32(mem, uint64(uint32(v2))+224))
-								v5 = t137
-								goto l60
-							}
-						}
-					l57:
-						store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
-						{
-							{
-								t141 := int32(mem[uint64(uint32(v1))+177])
-								if t141 == 0 {
-									goto l64
-								}
-								mem[uint64(uint32(v1))+177] = byte(i32(0))
-								t142 := int32(load32(mem, uint64(uint32(v1))+216))
-								t143 := v1
-								v2 = t142
-								t144 := int32(load32(mem, uint64(uint32(v2))+4))
-								t145 := int32(load32(mem, uint32(v2)))
-								t146 := int32(load32(mem, uint32(t145)))
-								t147 := m.t0[uint(t146)].(func(int32) int64)(t144)
-								mem = m.memory
-								store64(mem, uint64(uint32(t143))+200, uint64(t147))
-								m._rlk_event_add(v1, i32(1), i32(-9))
-								mem = m.memory
-								goto l65
-							}
-						l64:
-							t148 := int32(mem[uint64(uint32(v1))+179])
-							if t148 == 0 {
-								goto l65
+					}
+				l50:
+					m._rlk_local_queue_leave(v1)
+					mem = m.memory
+					t115 := int32(load32(mem, uint64(uint32(v1))+216))
+					t116 := int32(load32(mem, uint64(uint32(v1))+220))
+					m._start_next(t115, t116)
+					mem = m.memory
+					{
+						t117 := int32(mem[uint64(uint32(v1))+177])
+						if t117 == 0 {
+							t124 := int32(mem[uint64(uint32(v1))+179])
+							if t124 == 0 {
+								goto l38
 							}
 							mem[uint64(uint32(v1))+179] = byte(i32(0))
 							mem[uint32(v1+i32(11))] = byte(i32(247))
 							m._rlk_event_withdraw_lease(v1)
 							mem = m.memory
+							goto l38
 						}
-					l65:
-						mem[uint64(uint32(v1))+228] = byte(i32(7))
-						t149 := int32(load32(mem, uint64(uint32(v1))+216))
-						v2 = t149 + i32(544)
-						t150 := int64(load64(mem, uint32(v2)))
-						store64(mem, uint32(v2), uint64(t150+i64(1)))
-						m._rlk_lease_release(v1)
+						mem[uint64(uint32(v1))+177] = byte(i32(0))
+						t118 := int32(load32(mem, uint64(uint32(v1))+216))
+						t119 := v1
+						v2 = t118
+						t120 := int32(load32(mem, uint64(uint32(v2))+4))
+						t121 := int32(load32(mem, uint32(v2)))
+						t122 := int32(load32(mem, uint32(t121)))
+						t123 := m.t0[uint(t122)].(func(int32) int64)(t120)
 						mem = m.memory
-						{
-							t151 := m._rlk_local_queue_must_yield(v1)
-							mem = m.memory
-							if t151 != 0 {
-								goto l66
-							}
-							{
-								t152 := int32(load32(mem, uint64(uint32(v1))+220))
-								t153 := int32(load32(mem, uint64(uint32(t152))+48))
-								v2 = t153
-								if v2 == 0 {
-									goto l67
-								}
-								if v2 == v1 {
-									goto l67
-								}
-								t154 := int32(mem[uint64(uint32(v2))+228])
-								if t154 != i32(3) {
-									goto l67
-								}
-								t155 := int32(load32(mem, uint64(uint32(v2))+184))
-								if t155 == 0 {
-									goto l67
-								}
-								t156 := int32(load32(mem, uint64(uint32(v2))+216))
-								v5 = t156
-								t157 := int32(load32(mem, uint64(uint32(v5))+4))
-								t158 := int32(load32(mem, uint32(v5)))
-								t159 := int32(load32(mem, uint32(t158)))
-								t160 := m.t0[uint(t159)].(func(int32) int64)(t157)
-								mem = m.memory
-								m._rlk_timer_set(v5+i32(96), v2+i32(40), t160)
-								mem = m.memory
-							}
-						l67:
-							m._rlk_local_queue_leave(v1)
-							mem = m.memory
-							t161 := int32(load32(mem, uint64(uint32(v1))+216))
-							t162 := int32(load32(mem, uint64(uint32(v1))+220))
-							m._start_next(t161, t162)
-							mem = m.memory
-						}
-					l66:
-						{
-							t163 := int32(mem[uint64(uint32(v1))+228])
-							switch t163 + i32(-2) {
-							case 0:
-								m._rlk_acquire_decide(v0, v1)
-								mem = m.memory
-								goto l22
-							case 4, 5:
-								m._rlk_lease_decide(v0, v1)
-								mem = m.memory
-								goto l22
-							default:
-								store64(mem, uint32(v0), uint64(i64(0)))
-								goto l22
-							}
-						}
-					case 14:
-						{
-							t164 := int32(load32(mem, uint64(uint32(v1))+220))
-							t165 := int32(load32(mem, uint64(uint32(t164))+48))
-							v2 = t165
-							if v2 == 0 {
-								goto l71
-							}
-							if v2 == v1 {
-								goto l71
-							}
-							t166 := int32(mem[uint64(uint32(v2))+228])
-							if t166 != i32(3) {
-								goto l71
-							}
-							t167 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t167 == 0 {
-								goto l71
-							}
-							t168 := int32(load32(mem, uint64(uint32(v2))+216))
-							v5 = t168
-							t169 := int32(load32(mem, uint64(uint32(v5))+4))
-							t170 := int32(load32(mem, uint32(v5)))
-							t171 := int32(load32(mem, uint32(t170)))
-							t172 := m.t0[uint(t171)].(func(int32) int64)(t169)
-							mem = m.memory
-							m._rlk_timer_set(v5+i32(96), v2+i32(40), t172)
-							mem = m.memory
-						}
-					l71:
-						m._rlk_local_queue_leave(v1)
+						store64(mem, uint64(uint32(t119))+200, uint64(t123))
+						m._rlk_event_add(v1, i32(1), i32(-9))
 						mem = m.memory
-						t173 := int32(load32(mem, uint64(uint32(v1))+216))
-						t174 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t173, t174)
-						mem = m.memory
-						goto l19
-					case 15:
-						t175 := int32(load32(mem, uint64(uint32(v2))+4))
-						v5 = t175
-						t176 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_attempt_leave(t176)
-						mem = m.memory
-						mem[uint64(uint32(v1))+228] = byte(i32(0))
-						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						t177 := int32(load32(mem, uint64(uint32(v1))+216))
-						m._rlk_timer_stop(t177+i32(96), v1+i32(40))
-						mem = m.memory
-						t178 := int32(load32(mem, uint64(uint32(v1))+216))
-						t179 := v1
-						v2 = t178
-						t180 := int32(load32(mem, uint64(uint32(v2))+4))
-						t181 := int32(load32(mem, uint32(v2)))
-						t182 := int32(load32(mem, uint32(t181)))
-						t183 := m.t0[uint(t182)].(func(int32) int64)(t180)
-						mem = m.memory
-						store64(mem, uint64(uint32(t179))+200, uint64(t183))
-						{
-							t184 := int32(load32(mem, uint64(uint32(v1))+220))
-							t185 := int32(load32(mem, uint64(uint32(t184))+48))
-							v2 = t185
-							if v2 == 0 {
-								goto l72
-							}
-							if v2 == v1 {
-								goto l72
-							}
-							t186 := int32(mem[uint64(uint32(v2))+228])
-							if t186 != i32(3) {
-								goto l72
-							}
-							t187 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t187 == 0 {
-								goto l72
-							}
-							t188 := int32(load32(mem, uint64(uint32(v2))+216))
-							v6 = t188
-							t189 := int32(load32(mem, uint64(uint32(v6))+4))
-							t190 := int32(load32(mem, uint32(v6)))
-							t191 := int32(load32(mem, uint32(t190)))
-							t192 := m.t0[uint(t191)].(func(int32) int64)(t189)
-							mem = m.memory
-							m._rlk_timer_set(v6+i32(96), v2+i32(40), t192)
-							mem = m.memory
-						}
-					l72:
-						m._rlk_local_queue_leave(v1)
-						mem = m.memory
-						t193 := int32(load32(mem, uint64(uint32(v1))+216))
-						t194 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t193, t194)
-						mem = m.memory
-						t195 := int32(mem[uint64(uint32(v1))+178])
-						if t195 == 0 {
-							goto l19
-						}
-						m._rlk_event_add(v1, i32(4), v5)
-						mem = m.memory
-						goto l19
-					case 16:
-						store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
-						t196 := int32(load32(mem, uint64(uint32(v1))+224))
-						m._rlk_attempt_leave(t196)
-						mem = m.memory
-						mem[uint64(uint32(v1))+228] = byte(i32(0))
-						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-						t197 := int32(load32(mem, uint64(uint32(v1))+216))
-						m._rlk_timer_stop(t197+i32(96), v1+i32(40))
-						mem = m.memory
-						{
-							t198 := int32(load32(mem, uint64(uint32(v1))+220))
-							t199 := int32(load32(mem, uint64(uint32(t198))+48))
-							v2 = t199
-							if v2 == 0 {
-								goto l73
-							}
-							if v2 == v1 {
-								goto l73
-							}
-							t200 := int32(mem[uint64(uint32(v2))+228])
-							if t200 != i32(3) {
-								goto l73
-							}
-							t201 := int32(load32(mem, uint64(uint32(v2))+184))
-							if t201 == 0 {
-								goto l73
-							}
-							t202 := int32(load32(mem, uint64(uint32(v2))+216))
-							v5 = t202
-							t203 := int32(load32(mem, uint64(uint32(v5))+4))
-							t204 := int32(load32(mem, uint32(v5)))
-							t205 := int32(load32(mem, uint32(t204)))
-							t206 := m.t0[uint(t205)].(func(int32) int64)(t203)
-							mem = m.memory
-							m._rlk_timer_set(v5+i32(96), v2+i32(40), t206)
-							mem = m.memory
-						}
-					l73:
-						m._rlk_local_queue_leave(v1)
-						mem = m.memory
-						t207 := int32(load32(mem, uint64(uint32(v1))+216))
-						t208 := int32(load32(mem, uint64(uint32(v1))+220))
-						m._start_next(t207, t208)
-						mem = m.memory
-						{
-							t209 := int32(mem[uint64(uint32(v1))+177])
-							if t209 == 0 {
-								t216 := int32(mem[uint64(uint32(v1))+179])
-								if t216 == 0 {
-									goto l19
-								}
-								mem[uint64(uint32(v1))+179] = byte(i32(0))
-								mem[uint32(v1+i32(11))] = byte(i32(247))
-								m._rlk_event_withdraw_lease(v1)
-								mem = m.memory
-								goto l19
-							}
-							mem[uint64(uint32(v1))+177] = byte(i32(0))
-							t210 := int32(load32(mem, uint64(uint32(v1))+216))
-							t211 := v1
-							v2 = t210
-							t212 := int32(load32(mem, uint64(uint32(v2))+4))
-							t213 := int32(load32(mem, uint32(v2)))
-							t214 := int32(load32(mem, uint32(t213)))
-							t215 := m.t0[uint(t214)].(func(int32) int64)(t212)
-							mem = m.memory
-							store64(mem, uint64(uint32(t211))+200, uint64(t215))
-							m._rlk_event_add(v1, i32(1), i32(-9))
-							mem = m.memory
-							goto l19
-						}
-					case 17:
-						t217 := int32(mem[uint64(uint32(v1))+228])
-						v2 = t217
-						if uint32((v2+i32(-1))&i32(255)) > uint32(i32(3)) {
-							{
-								{
-									if v2&i32(255) != i32(6) {
-										goto l76
-									}
-									t224 := int64(load64(mem, uint64(uint32(v1))+208))
-									if t224 == 0 {
-										goto l77
-									}
-								}
-							l76:
-								t225 := int32(mem[uint64(uint32(v1))+179])
-								if t225 == 0 {
-									m._extend_is_over(v1, i32(-9))
-									mem = m.memory
-									goto l19
-								}
-							}
-						l77:
-							m._end_hold(v1, i32(-9))
-							mem = m.memory
-							goto l19
-						}
-						t218 := int32(load32(mem, uint64(uint32(v1))+216))
-						t219 := v1
-						v2 = t218
-						t220 := int32(load32(mem, uint64(uint32(v2))+4))
-						t221 := int32(load32(mem, uint32(v2)))
-						t222 := int32(load32(mem, uint32(t221)))
-						t223 := m.t0[uint(t222)].(func(int32) int64)(t220)
-						mem = m.memory
-						m._acquire_is_over(t219, i32(-9), t223)
-						mem = m.memory
-						goto l19
-					case 18:
-						t226 := int32(load32(mem, uint64(uint32(v2))+4))
-						v2 = t226
-						{
-							t227 := int32(mem[uint64(uint32(v1))+228])
-							switch t227 {
-							default:
-								goto l19
-							case 1, 2, 3, 4:
-								t228 := int32(load32(mem, uint64(uint32(v1))+216))
-								t229 := v1
-								t230 := v2
-								v5 = t228
-								t231 := int32(load32(mem, uint64(uint32(v5))+4))
-								t232 := int32(load32(mem, uint32(v5)))
-								t233 := int32(load32(mem, uint32(t232)))
-								t234 := m.t0[uint(t233)].(func(int32) int64)(t231)
-								mem = m.memory
-								m._acquire_is_over(t229, t230, t234)
-								mem = m.memory
-								goto l19
-							case 5, 6:
-								m._end_hold(v1, v2)
-								mem = m.memory
-								goto l19
-							case 7:
-								m._released(v1, v2)
-								mem = m.memory
-								goto l19
-							case 0:
-								{
-									t235 := int32(load32(mem, uint64(uint32(v1))+224))
-									v2 = t235
-									if v2 == 0 {
-										goto l83
-									}
-									m._rlk_attempt_abandon(v2)
-									mem = m.memory
-									store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
-								}
-							l83:
-								mem[uint64(uint32(v1))+228] = byte(i32(0))
-								t236 := int32(load32(mem, uint64(uint32(v1))+216))
-								m._rlk_timer_stop(t236+i32(96), v1+i32(40))
-								mem = m.memory
-							}
-						}
+						goto l38
 					}
 				}
-			l19:
-				store64(mem, uint32(v0), uint64(i64(0)))
-				goto l22
-			l60:
+				t92 := int32(load32(mem, uint64(uint32(v1))+216))
+				t93 := v1
+				v2 = t92
+				t94 := int32(load32(mem, uint64(uint32(v2))+4))
+				t95 := int32(load32(mem, uint32(v2)))
+				t96 := int32(load32(mem, uint32(t95)))
+				t97 := m.t0[uint(t96)].(func(int32) int64)(t94)
+				mem = m.memory
+				m._acquire_is_over(t93, i32(-9), t97)
+				mem = m.memory
+				goto l38
+			case 21:
+				t132 := int32(load32(mem, uint64(uint32(v2))+4))
+				v2 = t132
 				{
-					t237 := int32(load32(mem, uint64(uint32(v2))+216))
-					t238 := m._rlk_fence_propose(t237)
-					mem = m.memory
-					v4 = t238
-					if !(v4 == 0) {
-						goto l84
+					t133 := int32(mem[uint64(uint32(v1))+228])
+					switch t133 {
+					case 1, 2, 3, 4:
+						goto l53
+					default:
+						goto l38
+					case 5, 6:
+						m._end_hold(v1, v2)
+						mem = m.memory
+						goto l38
+					case 7, 8:
+						m._released(v1, v2)
+						mem = m.memory
+						goto l38
+					case 0:
+						{
+							t134 := int32(load32(mem, uint64(uint32(v1))+224))
+							v2 = t134
+							if v2 == 0 {
+								goto l56
+							}
+							m._rlk_attempt_abandon(v2)
+							mem = m.memory
+							store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+						}
+					l56:
+						mem[uint64(uint32(v1))+228] = byte(i32(0))
+						t135 := int32(load32(mem, uint64(uint32(v1))+216))
+						m._rlk_timer_stop(t135+i32(96), v1+i32(40))
+						mem = m.memory
+						goto l38
 					}
-					v4 = i64(0)
-					goto l63
 				}
-			l84:
-				t239 := int64(load64(mem, uint64(uint32(v5))+80))
-				t240 := v4
-				v11 = t239
-				p241 := v11 + i64(1)
-				if uint64(v4) > uint64(v11) {
-					p241 = t240
+			default:
+				t136 := int32(load32(mem, uint64(uint32(v2))+4))
+				v2 = t136
+				switch v4 + i32(-10) {
+				default:
+					goto l68
+				case 0:
+					m._renew(v0, v1)
+					mem = m.memory
+					goto l14
+				case 1:
+					m._renewed(v0, v1)
+					mem = m.memory
+					goto l14
+				case 2:
+					m._not_renewed(v1, v2)
+					mem = m.memory
+					goto l68
+				case 3:
+					m._lose_lease(v1, v2)
+					mem = m.memory
+					goto l68
+				case 4:
+					m.fn532(v0, v1)
+					mem = m.memory
+					goto l14
+				case 5:
+					m._resource_is_free(v1)
+					mem = m.memory
+					goto l68
+				case 6:
+					m._released(v1, v2)
+					mem = m.memory
+					goto l68
+				case 7:
+					m._stop_holding(v1, i32(1), i32(-9))
+					mem = m.memory
+					goto l68
+				case 8:
+					m._remember(v0, v1)
+					mem = m.memory
+					goto l14
+				case 9:
+					m._remembered(v1, v2)
+					mem = m.memory
+					goto l68
+				case 10:
+					m._forget(v1, v2)
+					mem = m.memory
 				}
-				v4 = p241
-			}
-		l63:
-			store64(mem, uint64(uint32(v5))+80, uint64(v4))
-			store64(mem, uint32(v2+i32(128)), uint64(v12))
-			t242 := int32(mem[uint64(uint32(v2))+94])
-			v5 = t242
-			m._rlk_admission_leave(v2)
-			mem = m.memory
-			mem[uint64(uint32(v2))+228] = byte(i32(2))
-			t244 := v3 + i32(40)
-			t245 := v2
-			p243 := i32(1)
-			if v5 != 0 {
-				p243 = i32(3)
-			}
-			m._rlk_acquire_ask(t244, t245, p243)
-			mem = m.memory
-			t246 := int32(load32(mem, uint64(uint32(v3))+40))
-			v5 = t246
-			if v5 == 0 {
-				goto l62
-			}
-			t247 := int32(load32(mem, uint64(uint32(v3))+44))
-			store32(mem, uint64(uint32(v3))+52, uint32(t247))
-			store32(mem, uint64(uint32(v3))+48, uint32(v5))
-		l85:
-			{
-				t248 := int64(load64(mem, uint64(uint32(v3))+48))
-				store64(mem, uint64(uint32(v3))+32, uint64(t248))
-				m._carry_out(v3+i32(56), v2, v3+i32(32))
-				mem = m.memory
-				t249 := int64(load64(mem, uint64(uint32(v3))+56))
-				t250 := v3
-				v4 = t249
-				store64(mem, uint64(uint32(t250))+48, uint64(v4))
-				if int32(v4) != 0 {
-					goto l85
-				}
+			l68:
+				store64(mem, uint32(v0), uint64(i64(0)))
+				goto l14
 			}
 		}
-	l62:
-		t251 := int32(load32(mem, uint64(uint32(v1))+216))
-		v2 = t251 + i32(520)
-		t252 := int64(load64(mem, uint32(v2)))
-		store64(mem, uint32(v2), uint64(t252+i64(1)))
-		m._rlk_votes_clear(v1)
+	l53:
+		t137 := int32(load32(mem, uint64(uint32(v1))+216))
+		t138 := v1
+		t139 := v2
+		v4 = t137
+		t140 := int32(load32(mem, uint64(uint32(v4))+4))
+		t141 := int32(load32(mem, uint32(v4)))
+		t142 := int32(load32(mem, uint32(t141)))
+		t143 := m.t0[uint(t142)].(func(int32) int64)(t140)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+184, uint32(i32(0)))
-		t253 := int64(load64(mem, uint64(uint32(v1))+192))
-		store64(mem, uint64(uint32(v1))+200, uint64(t253))
-		{
-			{
-				t254 := int32(mem[uint64(uint32(v1))+177])
-				if t254 == 0 {
-					goto l86
-				}
-				mem[uint64(uint32(v1))+177] = byte(i32(0))
-				t255 := int32(load32(mem, uint64(uint32(v1))+216))
-				t256 := v1
-				v2 = t255
-				t257 := int32(load32(mem, uint64(uint32(v2))+4))
-				t258 := int32(load32(mem, uint32(v2)))
-				t259 := int32(load32(mem, uint32(t258)))
-				t260 := m.t0[uint(t259)].(func(int32) int64)(t257)
-				mem = m.memory
-				store64(mem, uint64(uint32(t256))+200, uint64(t260))
-				m._rlk_event_add(v1, i32(1), i32(-9))
-				mem = m.memory
-				goto l87
-			}
-		l86:
-			t261 := int32(mem[uint64(uint32(v1))+179])
-			if t261 == 0 {
-				goto l87
-			}
-			mem[uint64(uint32(v1))+179] = byte(i32(0))
-			mem[uint32(v1+i32(11))] = byte(i32(247))
-			m._rlk_event_withdraw_lease(v1)
-			mem = m.memory
-		}
-	l87:
-		{
-			t262 := int32(mem[uint64(uint32(v1))+178])
-			if t262 == 0 {
-				goto l88
-			}
-			m._rlk_event_add(v1, i32(4), i32(0))
-			mem = m.memory
-		}
-	l88:
-		store64(mem, uint32(v0), uint64(i64(0)))
+		m._acquire_is_over(t138, t139, t143)
+		mem = m.memory
 	}
-l22:
-	m.___stack_pointer = v3 + i32(64)
+l38:
+	store64(mem, uint32(v0), uint64(i64(0)))
+l14:
+	m.___stack_pointer = v3 + i32(16)
 }
 func (m *Module) _new_round(v0, v1 int32) {
 	var v2, v3 int32
@@ -52796,7 +52602,7 @@ l1:
 			}
 		}
 	l3:
-		t13 := int32(mem[uint32(v1+i32(169))])
+		t13 := int32(mem[uint32(v1+i32(170))])
 		if t13 == 0 {
 			goto l2
 		}
@@ -53069,354 +52875,6 @@ l0:
 	m._start_next(t16, v3)
 	m.___stack_pointer = v2 + i32(32)
 }
-func (m *Module) _begin_hold(v0 int32, v1 int64) {
-	var v2 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+220))
-	v2 = t0
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(0)))
-	{
-		{
-			t1 := int32(mem[uint32(v0+i32(96))])
-			if t1 != 0 {
-				goto l0
-			}
-			m._rlk_local_queue_keep(v0)
-			mem = m.memory
-			goto l1
-		}
-	l0:
-		t2 := int32(load32(mem, uint64(uint32(v2))+48))
-		if t2 != v0 {
-			goto l1
-		}
-		m._start_readers(v0, v1)
-		mem = m.memory
-	}
-l1:
-	mem[uint64(uint32(v0))+228] = byte(i32(5))
-	m._rlk_lease_begin(v0, v1)
-}
-func (m *Module) _extend_is_over(v0, v1 int32) {
-	var v2 int32
-	mem := m.memory
-	{
-		t0 := int32(mem[uint64(uint32(v0))+177])
-		if t0 == 0 {
-			goto l0
-		}
-		mem[uint64(uint32(v0))+177] = byte(i32(0))
-		t1 := int32(load32(mem, uint64(uint32(v0))+216))
-		t2 := v0
-		v2 = t1
-		t3 := int32(load32(mem, uint64(uint32(v2))+4))
-		t4 := int32(load32(mem, uint32(v2)))
-		t5 := int32(load32(mem, uint32(t4)))
-		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
-		mem = m.memory
-		store64(mem, uint64(uint32(t2))+200, uint64(t6))
-		m._rlk_event_add(v0, i32(1), v1)
-		mem = m.memory
-		return
-	}
-l0:
-	{
-		if v1 == 0 {
-			return
-		}
-		t7 := int32(mem[uint64(uint32(v0))+179])
-		if t7&i32(255) == 0 {
-			return
-		}
-		mem[uint64(uint32(v0))+179] = byte(i32(0))
-		mem[uint32(v0+i32(11))] = byte(v1)
-		m._rlk_event_withdraw_lease(v0)
-	}
-}
-func (m *Module) _lose_lease(v0, v1 int32) {
-	var v2, v3, v4 int32
-	var v5 int64
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(16)
-	m.___stack_pointer = v2
-	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+216))
-	v3 = t1
-	v4 = v3 + i32(552)
-	t2 := int64(load64(mem, uint32(v4)))
-	store64(mem, uint32(v4), uint64(t2+i64(1)))
-	t3 := int32(mem[uint32(v0+i32(92))])
-	v4 = t3
-	t4 := int32(load32(mem, uint64(uint32(v3))+4))
-	t5 := int32(load32(mem, uint32(v3)))
-	t6 := int32(load32(mem, uint32(t5)))
-	t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
-	mem = m.memory
-	store64(mem, uint64(uint32(v0))+200, uint64(t7))
-	t8 := int32(load32(mem, uint64(uint32(v0))+216))
-	v3 = t8
-	t10 := v2
-	p9 := i32(27441)
-	if v1 == i32(-8) {
-		p9 = i32(29310)
-	}
-	store32(mem, uint32(t10), uint32(p9))
-	m._rlk_trace(v3, i32(35882), v2)
-	mem = m.memory
-	{
-		{
-			{
-				{
-					{
-						if v1 != i32(-8) {
-							goto l0
-						}
-						mem[uint64(uint32(v0))+180] = byte(i32(248))
-						m._rlk_lease_warn(v0)
-						mem = m.memory
-						t11 := int64(load64(mem, uint64(uint32(v0))+200))
-						t12 := m._rlk_risk_of(v0, t11)
-						mem = m.memory
-						mem[uint64(uint32(v0))+181] = byte(t12)
-						m._rlk_event_add(v0, i32(3), i32(-8))
-						mem = m.memory
-						if v4&i32(255) == 0 {
-							t13 := int64(load64(mem, uint64(uint32(v0))+208))
-							v5 = t13
-							store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
-							t14 := int32(load32(mem, uint64(uint32(v0))+224))
-							m._rlk_attempt_detach(t14)
-							mem = m.memory
-							mem[uint64(uint32(v0))+228] = byte(i32(0))
-							t15 := int32(load32(mem, uint64(uint32(v0))+216))
-							m._rlk_timer_set(t15+i32(96), v0+i32(40), v5)
-							mem = m.memory
-							{
-								t16 := int32(load32(mem, uint64(uint32(v0))+220))
-								t17 := int32(load32(mem, uint64(uint32(t16))+48))
-								v1 = t17
-								if v1 == 0 {
-									goto l3
-								}
-								if v1 == v0 {
-									goto l3
-								}
-								t18 := int32(mem[uint64(uint32(v1))+228])
-								if t18 != i32(3) {
-									goto l3
-								}
-								t19 := int32(load32(mem, uint64(uint32(v1))+184))
-								if t19 == 0 {
-									goto l3
-								}
-								t20 := int32(load32(mem, uint64(uint32(v1))+216))
-								v3 = t20
-								t21 := int32(load32(mem, uint64(uint32(v3))+4))
-								t22 := int32(load32(mem, uint32(v3)))
-								t23 := int32(load32(mem, uint32(t22)))
-								t24 := m.t0[uint(t23)].(func(int32) int64)(t21)
-								mem = m.memory
-								m._rlk_timer_set(v3+i32(96), v1+i32(40), t24)
-								mem = m.memory
-							}
-						l3:
-							m._rlk_local_queue_leave(v0)
-							mem = m.memory
-							t25 := int32(load32(mem, uint64(uint32(v0))+216))
-							t26 := int32(load32(mem, uint64(uint32(v0))+220))
-							m._start_next(t25, t26)
-							mem = m.memory
-							{
-								t27 := int32(mem[uint64(uint32(v0))+177])
-								if t27 == 0 {
-									t34 := int32(mem[uint64(uint32(v0))+179])
-									if t34 == 0 {
-										goto l5
-									}
-									mem[uint64(uint32(v0))+179] = byte(i32(0))
-									mem[uint32(v0+i32(11))] = byte(i32(248))
-									goto l6
-								}
-								mem[uint64(uint32(v0))+177] = byte(i32(0))
-								t28 := int32(load32(mem, uint64(uint32(v0))+216))
-								t29 := v0
-								v1 = t28
-								t30 := int32(load32(mem, uint64(uint32(v1))+4))
-								t31 := int32(load32(mem, uint32(v1)))
-								t32 := int32(load32(mem, uint32(t31)))
-								t33 := m.t0[uint(t32)].(func(int32) int64)(t30)
-								mem = m.memory
-								store64(mem, uint64(uint32(t29))+200, uint64(t33))
-								m._rlk_event_add(v0, i32(1), i32(-8))
-								mem = m.memory
-								goto l5
-							}
-						}
-						store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
-						goto l2
-					}
-				l0:
-					t35 := int64(load64(mem, uint64(uint32(v0))+200))
-					t36 := m._rlk_risk_of(v0, t35)
-					mem = m.memory
-					mem[uint64(uint32(v0))+181] = byte(t36)
-					m._rlk_event_add(v0, i32(3), v1)
-					mem = m.memory
-					store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
-					if v4&i32(255) == 0 {
-						goto l7
-					}
-				}
-			l2:
-				t37 := int32(load32(mem, uint64(uint32(v0))+224))
-				m._rlk_attempt_leave(t37)
-				mem = m.memory
-				v3 = v0 + i32(224)
-				goto l8
-			}
-		l7:
-			t38 := int32(load32(mem, uint64(uint32(v0))+224))
-			v4 = t38
-			if v4 == 0 {
-				goto l9
-			}
-			v3 = v0 + i32(224)
-			m._rlk_attempt_abandon(v4)
-			mem = m.memory
-		}
-	l8:
-		store32(mem, uint32(v3), uint32(i32(0)))
-	l9:
-		mem[uint64(uint32(v0))+228] = byte(i32(0))
-		t39 := int32(load32(mem, uint64(uint32(v0))+216))
-		m._rlk_timer_stop(t39+i32(96), v0+i32(40))
-		mem = m.memory
-		{
-			t40 := int32(load32(mem, uint64(uint32(v0))+220))
-			t41 := int32(load32(mem, uint64(uint32(t40))+48))
-			v3 = t41
-			if v3 == 0 {
-				goto l10
-			}
-			if v3 == v0 {
-				goto l10
-			}
-			t42 := int32(mem[uint64(uint32(v3))+228])
-			if t42 != i32(3) {
-				goto l10
-			}
-			t43 := int32(load32(mem, uint64(uint32(v3))+184))
-			if t43 == 0 {
-				goto l10
-			}
-			t44 := int32(load32(mem, uint64(uint32(v3))+216))
-			v4 = t44
-			t45 := int32(load32(mem, uint64(uint32(v4))+4))
-			t46 := int32(load32(mem, uint32(v4)))
-			t47 := int32(load32(mem, uint32(t46)))
-			t48 := m.t0[uint(t47)].(func(int32) int64)(t45)
-			mem = m.memory
-			m._rlk_timer_set(v4+i32(96), v3+i32(40), t48)
-			mem = m.memory
-		}
-	l10:
-		m._rlk_local_queue_leave(v0)
-		mem = m.memory
-		t49 := int32(load32(mem, uint64(uint32(v0))+216))
-		t50 := int32(load32(mem, uint64(uint32(v0))+220))
-		m._start_next(t49, t50)
-		mem = m.memory
-		{
-			t51 := int32(mem[uint64(uint32(v0))+177])
-			if t51 == 0 {
-				goto l11
-			}
-			mem[uint64(uint32(v0))+177] = byte(i32(0))
-			t52 := int32(load32(mem, uint64(uint32(v0))+216))
-			t53 := v0
-			v3 = t52
-			t54 := int32(load32(mem, uint64(uint32(v3))+4))
-			t55 := int32(load32(mem, uint32(v3)))
-			t56 := int32(load32(mem, uint32(t55)))
-			t57 := m.t0[uint(t56)].(func(int32) int64)(t54)
-			mem = m.memory
-			store64(mem, uint64(uint32(t53))+200, uint64(t57))
-			m._rlk_event_add(v0, i32(1), v1)
-			mem = m.memory
-			goto l5
-		}
-	l11:
-		if v1 == 0 {
-			goto l5
-		}
-		t58 := int32(mem[uint64(uint32(v0))+179])
-		if t58&i32(255) == 0 {
-			goto l5
-		}
-		mem[uint64(uint32(v0))+179] = byte(i32(0))
-		mem[uint32(v0+i32(11))] = byte(v1)
-	}
-l6:
-	m._rlk_event_withdraw_lease(v0)
-l5:
-	m.___stack_pointer = v2 + i32(16)
-}
-func (m *Module) _hold_at_once(v0, v1 int32, v2, v3 int64) {
-	var v4 int32
-	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(v0))+224))
-	store64(mem, uint64(uint32(t0))+80, uint64(i64(0)))
-	m._rlk_votes_open(v0, v3)
-	mem = m.memory
-	mem[uint32(v0+i32(280))] = byte(i32(1))
-	store64(mem, uint64(uint32(v0))+208, uint64(v2))
-	t1 := int32(load32(mem, uint32(v0+i32(272))))
-	t2 := int32(load32(mem, uint32(v0+i32(268))))
-	store32(mem, uint32(v0+i32(256)), uint32((t1|t2)&v1))
-	m._rlk_retries_drop_query(v0)
-	mem = m.memory
-	m._rlk_admission_leave(v0)
-	mem = m.memory
-	store64(mem, uint32(v0+i32(120)), uint64(i64(0)))
-	store32(mem, uint32(v0+i32(156)), uint32(i32(0)))
-	store64(mem, uint32(v0+i32(128)), uint64(i64(0)))
-	t3 := int32(load32(mem, uint64(uint32(v0))+216))
-	v1 = t3
-	v4 = v1 + i32(448)
-	t4 := int64(load64(mem, uint32(v4)))
-	store64(mem, uint32(v4), uint64(t4+i64(1)))
-	t5 := int32(mem[uint64(uint32(v0))+182])
-	v1 = v1 + t5<<3 + i32(480)
-	t6 := int64(load64(mem, uint32(v1)))
-	store64(mem, uint32(v1), uint64(t6+i64(1)))
-	store64(mem, uint64(uint32(v0))+200, uint64(v3))
-	m._rlk_event_add(v0, i32(0), i32(0))
-	mem = m.memory
-	t7 := int32(load32(mem, uint64(uint32(v0))+220))
-	v1 = t7
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(0)))
-	{
-		{
-			t8 := int32(mem[uint32(v0+i32(96))])
-			if t8 != 0 {
-				goto l0
-			}
-			m._rlk_local_queue_keep(v0)
-			mem = m.memory
-			goto l1
-		}
-	l0:
-		t9 := int32(load32(mem, uint64(uint32(v1))+48))
-		if t9 != v0 {
-			goto l1
-		}
-		m._start_readers(v0, v3)
-		mem = m.memory
-	}
-l1:
-	mem[uint64(uint32(v0))+228] = byte(i32(5))
-	m._rlk_lease_begin(v0, v3)
-}
 func (m *Module) _start_next(v0, v1 int32) {
 	var v2 int32
 	var v3 int64
@@ -53685,6 +53143,1067 @@ l0:
 		m._rlk_event_add(v0, i32(4), v1)
 	}
 }
+func (m *Module) _renew(v0, v1 int32) {
+	{
+		t0 := int32(load32(m.memory, uint64(uint32(v1))+224))
+		t1 := m._rlk_loss_is_taken(t0)
+		if t1 == 0 {
+			goto l0
+		}
+		store64(m.memory, uint32(v0), uint64(i64(-0x7fffffff4)))
+		return
+	}
+l0:
+	m.memory[uint64(uint32(v1))+228] = byte(i32(6))
+	m._rlk_lease_renew(v1)
+	{
+		t2 := int32(m.memory[uint64(uint32(v1))+228])
+		switch t2 + i32(-2) {
+		case 0:
+			m._rlk_acquire_decide(v0, v1)
+			return
+		case 4, 5:
+			m._rlk_lease_decide(v0, v1)
+			return
+		case 6:
+			m._rlk_record_decide(v0, v1)
+			return
+		default:
+			store64(m.memory, uint32(v0), uint64(i64(0)))
+		}
+	}
+}
+func (m *Module) _renewed(v0, v1 int32) {
+	var v2 int32
+	var v3 int64
+	mem := m.memory
+	t0 := int32(load32(mem, uint64(uint32(v1))+216))
+	v2 = t0
+	t1 := int32(load32(mem, uint64(uint32(v2))+4))
+	t2 := int32(load32(mem, uint32(v2)))
+	t3 := int32(load32(mem, uint32(t2)))
+	t4 := m.t0[uint(t3)].(func(int32) int64)(t1)
+	mem = m.memory
+	v3 = t4
+	v2 = i32(0)
+	{
+		t5 := int32(mem[uint64(uint32(v1))+228])
+		if t5 != i32(6) {
+			goto l0
+		}
+		t6 := int64(load64(mem, uint64(uint32(v1))+208))
+		var p7 int32
+		if t6 == 0 {
+			p7 = 1
+		}
+		v2 = p7
+	}
+l0:
+	m._rlk_lease_prolong(v0, v1, v3)
+	mem = m.memory
+	{
+		t8 := int32(load32(mem, uint32(v0)))
+		if t8 != 0 {
+			return
+		}
+		t9 := int32(load32(mem, uint64(uint32(v1))+216))
+		v0 = t9 + i32(528)
+		t10 := int64(load64(mem, uint32(v0)))
+		store64(mem, uint32(v0), uint64(t10+i64(1)))
+		{
+			if v2 == 0 {
+				goto l2
+			}
+			mem[uint64(uint32(v1))+179] = byte(i32(1))
+			t11 := int32(load32(mem, uint64(uint32(v1))+220))
+			v0 = t11
+			store32(mem, uint64(uint32(v0))+32, uint32(i32(0)))
+			{
+				{
+					t12 := int32(mem[uint32(v1+i32(96))])
+					if t12 != 0 {
+						goto l3
+					}
+					m._rlk_local_queue_keep(v1)
+					mem = m.memory
+					goto l4
+				}
+			l3:
+				t13 := int32(load32(mem, uint64(uint32(v0))+48))
+				if t13 != v1 {
+					goto l4
+				}
+				m._start_readers(v1, v3)
+				mem = m.memory
+			}
+		l4:
+			mem[uint64(uint32(v1))+228] = byte(i32(5))
+			m._rlk_lease_begin(v1, v3)
+			mem = m.memory
+			goto l5
+		}
+	l2:
+		mem[uint64(uint32(v1))+228] = byte(i32(5))
+		m._rlk_lease_go_on(v1, v3)
+		mem = m.memory
+	l5:
+		t14 := int32(mem[uint64(uint32(v1))+177])
+		if t14 == 0 {
+			return
+		}
+		mem[uint64(uint32(v1))+177] = byte(i32(0))
+		t15 := int32(load32(mem, uint64(uint32(v1))+216))
+		t16 := v1
+		v0 = t15
+		t17 := int32(load32(mem, uint64(uint32(v0))+4))
+		t18 := int32(load32(mem, uint32(v0)))
+		t19 := int32(load32(mem, uint32(t18)))
+		t20 := m.t0[uint(t19)].(func(int32) int64)(t17)
+		mem = m.memory
+		store64(mem, uint64(uint32(t16))+200, uint64(t20))
+		m._rlk_event_add(v1, i32(1), i32(0))
+	}
+}
+func (m *Module) _not_renewed(v0, v1 int32) {
+	var v2, v3, v4 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+216))
+	v3 = t1
+	v4 = v3 + i32(536)
+	t2 := int64(load64(mem, uint32(v4)))
+	store64(mem, uint32(v4), uint64(t2+i64(1)))
+	t3 := m._redlock_strerror(v1)
+	mem = m.memory
+	store32(mem, uint32(v2), uint32(t3))
+	m._rlk_trace(v3, i32(36076), v2)
+	mem = m.memory
+	{
+		t4 := int32(mem[uint64(uint32(v0))+228])
+		if t4 != i32(6) {
+			goto l0
+		}
+		t5 := int64(load64(mem, uint64(uint32(v0))+208))
+		if t5 != i64(0) {
+			goto l0
+		}
+		t6 := int32(load32(mem, uint64(uint32(v0))+224))
+		m._rlk_attempt_leave(t6)
+		mem = m.memory
+		mem[uint64(uint32(v0))+228] = byte(i32(0))
+		store32(mem, uint64(uint32(v0))+224, uint32(i32(0)))
+		t7 := int32(load32(mem, uint64(uint32(v0))+216))
+		m._rlk_timer_stop(t7+i32(96), v0+i32(40))
+		mem = m.memory
+		goto l1
+	}
+l0:
+	if v1 != i32(-8) {
+		goto l2
+	}
+	m._lose_lease(v0, i32(-8))
+	mem = m.memory
+	goto l1
+l2:
+	mem[uint64(uint32(v0))+180] = byte(v1)
+	mem[uint64(uint32(v0))+228] = byte(i32(5))
+	m._rlk_lease_not_renewed(v0)
+	mem = m.memory
+l1:
+	{
+		t8 := int32(mem[uint64(uint32(v0))+177])
+		if t8 == 0 {
+			goto l3
+		}
+		mem[uint64(uint32(v0))+177] = byte(i32(0))
+		t9 := int32(load32(mem, uint64(uint32(v0))+216))
+		t10 := v0
+		v3 = t9
+		t11 := int32(load32(mem, uint64(uint32(v3))+4))
+		t12 := int32(load32(mem, uint32(v3)))
+		t13 := int32(load32(mem, uint32(t12)))
+		t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
+		mem = m.memory
+		store64(mem, uint64(uint32(t10))+200, uint64(t14))
+		m._rlk_event_add(v0, i32(1), v1)
+	}
+l3:
+	m.___stack_pointer = v2 + i32(16)
+}
+func (m *Module) _lose_lease(v0, v1 int32) {
+	var v2, v3, v4 int32
+	var v5 int64
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(16)
+	m.___stack_pointer = v2
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v0))+216))
+	v3 = t1
+	v4 = v3 + i32(552)
+	t2 := int64(load64(mem, uint32(v4)))
+	store64(mem, uint32(v4), uint64(t2+i64(1)))
+	t3 := int32(mem[uint32(v0+i32(92))])
+	v4 = t3
+	t4 := int32(load32(mem, uint64(uint32(v3))+4))
+	t5 := int32(load32(mem, uint32(v3)))
+	t6 := int32(load32(mem, uint32(t5)))
+	t7 := m.t0[uint(t6)].(func(int32) int64)(t4)
+	mem = m.memory
+	store64(mem, uint64(uint32(v0))+200, uint64(t7))
+	t8 := int32(load32(mem, uint64(uint32(v0))+216))
+	v3 = t8
+	t10 := v2
+	p9 := i32(27441)
+	if v1 == i32(-8) {
+		p9 = i32(29310)
+	}
+	store32(mem, uint32(t10), uint32(p9))
+	m._rlk_trace(v3, i32(35882), v2)
+	mem = m.memory
+	{
+		{
+			{
+				{
+					{
+						if v1 != i32(-8) {
+							goto l0
+						}
+						mem[uint64(uint32(v0))+180] = byte(i32(248))
+						m._rlk_lease_warn(v0)
+						mem = m.memory
+						t11 := int64(load64(mem, uint64(uint32(v0))+200))
+						t12 := m._rlk_risk_of(v0, t11)
+						mem = m.memory
+						mem[uint64(uint32(v0))+181] = byte(t12)
+						m._rlk_event_add(v0, i32(3), i32(-8))
+						mem = m.memory
+						if v4&i32(255) == 0 {
+							t13 := int64(load64(mem, uint64(uint32(v0))+208))
+							v5 = t13
+							store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
+							t14 := int32(load32(mem, uint64(uint32(v0))+224))
+							m._rlk_attempt_detach(t14)
+							mem = m.memory
+							mem[uint64(uint32(v0))+228] = byte(i32(0))
+							t15 := int32(load32(mem, uint64(uint32(v0))+216))
+							m._rlk_timer_set(t15+i32(96), v0+i32(40), v5)
+							mem = m.memory
+							{
+								t16 := int32(load32(mem, uint64(uint32(v0))+220))
+								t17 := int32(load32(mem, uint64(uint32(t16))+48))
+								v1 = t17
+								if v1 == 0 {
+									goto l3
+								}
+								if v1 == v0 {
+									goto l3
+								}
+								t18 := int32(mem[uint64(uint32(v1))+228])
+								if t18 != i32(3) {
+									goto l3
+								}
+								t19 := int32(load32(mem, uint64(uint32(v1))+184))
+								if t19 == 0 {
+									goto l3
+								}
+								t20 := int32(load32(mem, uint64(uint32(v1))+216))
+								v3 = t20
+								t21 := int32(load32(mem, uint64(uint32(v3))+4))
+								t22 := int32(load32(mem, uint32(v3)))
+								t23 := int32(load32(mem, uint32(t22)))
+								t24 := m.t0[uint(t23)].(func(int32) int64)(t21)
+								mem = m.memory
+								m._rlk_timer_set(v3+i32(96), v1+i32(40), t24)
+								mem = m.memory
+							}
+						l3:
+							m._rlk_local_queue_leave(v0)
+							mem = m.memory
+							t25 := int32(load32(mem, uint64(uint32(v0))+216))
+							t26 := int32(load32(mem, uint64(uint32(v0))+220))
+							m._start_next(t25, t26)
+							mem = m.memory
+							{
+								t27 := int32(mem[uint64(uint32(v0))+177])
+								if t27 == 0 {
+									t34 := int32(mem[uint64(uint32(v0))+179])
+									if t34 == 0 {
+										goto l5
+									}
+									mem[uint64(uint32(v0))+179] = byte(i32(0))
+									mem[uint32(v0+i32(11))] = byte(i32(248))
+									goto l6
+								}
+								mem[uint64(uint32(v0))+177] = byte(i32(0))
+								t28 := int32(load32(mem, uint64(uint32(v0))+216))
+								t29 := v0
+								v1 = t28
+								t30 := int32(load32(mem, uint64(uint32(v1))+4))
+								t31 := int32(load32(mem, uint32(v1)))
+								t32 := int32(load32(mem, uint32(t31)))
+								t33 := m.t0[uint(t32)].(func(int32) int64)(t30)
+								mem = m.memory
+								store64(mem, uint64(uint32(t29))+200, uint64(t33))
+								m._rlk_event_add(v0, i32(1), i32(-8))
+								mem = m.memory
+								goto l5
+							}
+						}
+						store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
+						goto l2
+					}
+				l0:
+					t35 := int64(load64(mem, uint64(uint32(v0))+200))
+					t36 := m._rlk_risk_of(v0, t35)
+					mem = m.memory
+					mem[uint64(uint32(v0))+181] = byte(t36)
+					m._rlk_event_add(v0, i32(3), v1)
+					mem = m.memory
+					store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
+					if v4&i32(255) == 0 {
+						goto l7
+					}
+				}
+			l2:
+				t37 := int32(load32(mem, uint64(uint32(v0))+224))
+				m._rlk_attempt_leave(t37)
+				mem = m.memory
+				v3 = v0 + i32(224)
+				goto l8
+			}
+		l7:
+			t38 := int32(load32(mem, uint64(uint32(v0))+224))
+			v4 = t38
+			if v4 == 0 {
+				goto l9
+			}
+			v3 = v0 + i32(224)
+			m._rlk_attempt_abandon(v4)
+			mem = m.memory
+		}
+	l8:
+		store32(mem, uint32(v3), uint32(i32(0)))
+	l9:
+		mem[uint64(uint32(v0))+228] = byte(i32(0))
+		t39 := int32(load32(mem, uint64(uint32(v0))+216))
+		m._rlk_timer_stop(t39+i32(96), v0+i32(40))
+		mem = m.memory
+		{
+			t40 := int32(load32(mem, uint64(uint32(v0))+220))
+			t41 := int32(load32(mem, uint64(uint32(t40))+48))
+			v3 = t41
+			if v3 == 0 {
+				goto l10
+			}
+			if v3 == v0 {
+				goto l10
+			}
+			t42 := int32(mem[uint64(uint32(v3))+228])
+			if t42 != i32(3) {
+				goto l10
+			}
+			t43 := int32(load32(mem, uint64(uint32(v3))+184))
+			if t43 == 0 {
+				goto l10
+			}
+			t44 := int32(load32(mem, uint64(uint32(v3))+216))
+			v4 = t44
+			t45 := int32(load32(mem, uint64(uint32(v4))+4))
+			t46 := int32(load32(mem, uint32(v4)))
+			t47 := int32(load32(mem, uint32(t46)))
+			t48 := m.t0[uint(t47)].(func(int32) int64)(t45)
+			mem = m.memory
+			m._rlk_timer_set(v4+i32(96), v3+i32(40), t48)
+			mem = m.memory
+		}
+	l10:
+		m._rlk_local_queue_leave(v0)
+		mem = m.memory
+		t49 := int32(load32(mem, uint64(uint32(v0))+216))
+		t50 := int32(load32(mem, uint64(uint32(v0))+220))
+		m._start_next(t49, t50)
+		mem = m.memory
+		{
+			t51 := int32(mem[uint64(uint32(v0))+177])
+			if t51 == 0 {
+				goto l11
+			}
+			mem[uint64(uint32(v0))+177] = byte(i32(0))
+			t52 := int32(load32(mem, uint64(uint32(v0))+216))
+			t53 := v0
+			v3 = t52
+			t54 := int32(load32(mem, uint64(uint32(v3))+4))
+			t55 := int32(load32(mem, uint32(v3)))
+			t56 := int32(load32(mem, uint32(t55)))
+			t57 := m.t0[uint(t56)].(func(int32) int64)(t54)
+			mem = m.memory
+			store64(mem, uint64(uint32(t53))+200, uint64(t57))
+			m._rlk_event_add(v0, i32(1), v1)
+			mem = m.memory
+			goto l5
+		}
+	l11:
+		if v1 == 0 {
+			goto l5
+		}
+		t58 := int32(mem[uint64(uint32(v0))+179])
+		if t58&i32(255) == 0 {
+			goto l5
+		}
+		mem[uint64(uint32(v0))+179] = byte(i32(0))
+		mem[uint32(v0+i32(11))] = byte(v1)
+	}
+l6:
+	m._rlk_event_withdraw_lease(v0)
+l5:
+	m.___stack_pointer = v2 + i32(16)
+}
+func (m *Module) fn532(v0, v1 int32) {
+	var v2 int32
+	var v3, v4, v5 int64
+	var v6, v7, v8 int32
+	t0 := m.___stack_pointer
+	v2 = t0 - i32(32)
+	m.___stack_pointer = v2
+	mem := m.memory
+	t1 := int32(load32(mem, uint64(uint32(v1))+224))
+	t2 := int32(load32(mem, uint32(v1+i32(252))))
+	m._rlk_loss_round_over(t1, t2)
+	mem = m.memory
+	{
+		{
+			{
+				{
+					{
+						t3 := int32(load32(mem, uint64(uint32(v1))+224))
+						t4 := int32(mem[uint64(uint32(t3))+37])
+						if t4&i32(32) != 0 {
+							goto l0
+						}
+						t5 := int32(load32(mem, uint64(uint32(v1))+216))
+						t6 := int32(mem[uint64(uint32(t5))+434])
+						if t6 != 0 {
+							goto l0
+						}
+						t7 := int64(load64(mem, uint64(uint32(v1))+208))
+						v3 = t7
+						t8 := int64(load64(mem, uint64(uint32(v1))+192))
+						t9 := v3
+						v4 = t8
+						v5 = v4 + i64(2000)
+						p10 := v5
+						if uint64(v5) < uint64(v4) {
+							p10 = i64(-1)
+						}
+						if uint64(t9) <= uint64(p10) {
+							goto l0
+						}
+						{
+							t11 := int32(load32(mem, uint64(uint32(v1))+220))
+							t12 := int32(load32(mem, uint64(uint32(t11))+52))
+							v6 = t12
+							if v6 == 0 {
+								goto l1
+							}
+							t13 := int32(mem[uint32(v6+i32(167))])
+							if t13 != 0 {
+								goto l0
+							}
+						}
+					l1:
+						t14 := m._rlk_local_queue_succeed(v1, v4)
+						mem = m.memory
+						v6 = t14
+						if v6 == 0 {
+							goto l0
+						}
+						store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
+						t15 := m._rlk_copies_missing(v1)
+						mem = m.memory
+						v7 = t15
+						mem[uint64(uint32(v1))+228] = byte(i32(0))
+						t16 := int32(load32(mem, uint64(uint32(v1))+216))
+						m._rlk_timer_stop(t16+i32(96), v1+i32(40))
+						mem = m.memory
+						t17 := int32(load32(mem, uint64(uint32(v1))+216))
+						m._rlk_trace(t17, i32(28612), i32(0))
+						mem = m.memory
+						t18 := int32(load32(mem, uint64(uint32(v1))+224))
+						store32(mem, uint64(uint32(v6))+224, uint32(t18))
+						store32(mem, uint64(uint32(v1))+224, uint32(i32(0)))
+						t19 := int32(load32(mem, uint64(uint32(v6))+224))
+						t20 := int32(load32(mem, uint32(v6+i32(84))))
+						m._rlk_attempt_pass(t19, v6, t20)
+						mem = m.memory
+						{
+							t21 := int32(mem[uint32(v6+i32(94))])
+							if t21 == 0 {
+								t23 := m._rlk_lease_is_long_enough(v6, v3-v4)
+								mem = m.memory
+								if t23 == 0 {
+									t34 := int32(load32(mem, uint64(uint32(v6))+224))
+									v7 = t34
+									t35 := int32(mem[uint64(uint32(v6))+94])
+									if t35 != 0 {
+										goto l3
+									}
+									v4 = i64(0)
+									goto l8
+								}
+								t24 := int32(load32(mem, uint64(uint32(v6))+224))
+								store64(mem, uint64(uint32(t24))+80, uint64(i64(0)))
+								m._rlk_votes_open(v6, v4)
+								mem = m.memory
+								mem[uint32(v6+i32(280))] = byte(i32(1))
+								store64(mem, uint64(uint32(v6))+208, uint64(v3))
+								t25 := int32(load32(mem, uint32(v6+i32(272))))
+								t26 := int32(load32(mem, uint32(v6+i32(268))))
+								store32(mem, uint32(v6+i32(256)), uint32((t25|t26)&v7))
+								m._rlk_retries_drop_query(v6)
+								mem = m.memory
+								m._rlk_admission_leave(v6)
+								mem = m.memory
+								store64(mem, uint32(v6+i32(120)), uint64(i64(0)))
+								store32(mem, uint32(v6+i32(156)), uint32(i32(0)))
+								store64(mem, uint32(v6+i32(128)), uint64(i64(0)))
+								t27 := int32(load32(mem, uint64(uint32(v6))+216))
+								v7 = t27
+								v8 = v7 + i32(448)
+								t28 := int64(load64(mem, uint32(v8)))
+								store64(mem, uint32(v8), uint64(t28+i64(1)))
+								t29 := int32(mem[uint64(uint32(v6))+182])
+								v7 = v7 + t29<<3 + i32(480)
+								t30 := int64(load64(mem, uint32(v7)))
+								store64(mem, uint32(v7), uint64(t30+i64(1)))
+								store64(mem, uint64(uint32(v6))+200, uint64(v4))
+								m._rlk_event_add(v6, i32(0), i32(0))
+								mem = m.memory
+								t31 := int32(load32(mem, uint64(uint32(v6))+220))
+								v7 = t31
+								store32(mem, uint64(uint32(v7))+32, uint32(i32(0)))
+								{
+									{
+										t32 := int32(mem[uint32(v6+i32(96))])
+										if t32 != 0 {
+											goto l5
+										}
+										m._rlk_local_queue_keep(v6)
+										mem = m.memory
+										goto l6
+									}
+								l5:
+									t33 := int32(load32(mem, uint64(uint32(v7))+48))
+									if t33 != v6 {
+										goto l6
+									}
+									m._start_readers(v6, v4)
+									mem = m.memory
+								}
+							l6:
+								mem[uint64(uint32(v6))+228] = byte(i32(5))
+								m._rlk_lease_begin(v6, v4)
+								mem = m.memory
+								goto l7
+							}
+							t22 := int32(load32(mem, uint64(uint32(v6))+224))
+							v7 = t22
+							goto l3
+						}
+					}
+				l0:
+					store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
+					{
+						{
+							t36 := int32(mem[uint64(uint32(v1))+177])
+							if t36 == 0 {
+								goto l9
+							}
+							mem[uint64(uint32(v1))+177] = byte(i32(0))
+							t37 := int32(load32(mem, uint64(uint32(v1))+216))
+							t38 := v1
+							v6 = t37
+							t39 := int32(load32(mem, uint64(uint32(v6))+4))
+							t40 := int32(load32(mem, uint32(v6)))
+							t41 := int32(load32(mem, uint32(t40)))
+							t42 := m.t0[uint(t41)].(func(int32) int64)(t39)
+							mem = m.memory
+							store64(mem, uint64(uint32(t38))+200, uint64(t42))
+							m._rlk_event_add(v1, i32(1), i32(-9))
+							mem = m.memory
+							goto l10
+						}
+					l9:
+						t43 := int32(mem[uint64(uint32(v1))+179])
+						if t43 == 0 {
+							goto l10
+						}
+						mem[uint64(uint32(v1))+179] = byte(i32(0))
+						mem[uint32(v1+i32(11))] = byte(i32(247))
+						m._rlk_event_withdraw_lease(v1)
+						mem = m.memory
+					}
+				l10:
+					mem[uint64(uint32(v1))+228] = byte(i32(7))
+					t44 := int32(load32(mem, uint64(uint32(v1))+216))
+					v6 = t44 + i32(544)
+					t45 := int64(load64(mem, uint32(v6)))
+					store64(mem, uint32(v6), uint64(t45+i64(1)))
+					m._rlk_lease_release(v1)
+					mem = m.memory
+					{
+						t46 := m._rlk_local_queue_must_yield(v1)
+						mem = m.memory
+						if t46 != 0 {
+							goto l11
+						}
+						{
+							t47 := int32(load32(mem, uint64(uint32(v1))+220))
+							t48 := int32(load32(mem, uint64(uint32(t47))+48))
+							v6 = t48
+							if v6 == 0 {
+								goto l12
+							}
+							if v6 == v1 {
+								goto l12
+							}
+							t49 := int32(mem[uint64(uint32(v6))+228])
+							if t49 != i32(3) {
+								goto l12
+							}
+							t50 := int32(load32(mem, uint64(uint32(v6))+184))
+							if t50 == 0 {
+								goto l12
+							}
+							t51 := int32(load32(mem, uint64(uint32(v6))+216))
+							v7 = t51
+							t52 := int32(load32(mem, uint64(uint32(v7))+4))
+							t53 := int32(load32(mem, uint32(v7)))
+							t54 := int32(load32(mem, uint32(t53)))
+							t55 := m.t0[uint(t54)].(func(int32) int64)(t52)
+							mem = m.memory
+							m._rlk_timer_set(v7+i32(96), v6+i32(40), t55)
+							mem = m.memory
+						}
+					l12:
+						m._rlk_local_queue_leave(v1)
+						mem = m.memory
+						t56 := int32(load32(mem, uint64(uint32(v1))+216))
+						t57 := int32(load32(mem, uint64(uint32(v1))+220))
+						m._start_next(t56, t57)
+						mem = m.memory
+					}
+				l11:
+					{
+						t58 := int32(mem[uint64(uint32(v1))+228])
+						switch t58 + i32(-2) {
+						case 0:
+							m._rlk_acquire_decide(v0, v1)
+							mem = m.memory
+							goto l17
+						case 4, 5:
+							m._rlk_lease_decide(v0, v1)
+							mem = m.memory
+							goto l17
+						case 6:
+							m._rlk_record_decide(v0, v1)
+							mem = m.memory
+							goto l17
+						default:
+							store64(mem, uint32(v0), uint64(i64(0)))
+							goto l17
+						}
+					}
+				}
+			l3:
+				{
+					t59 := int32(load32(mem, uint64(uint32(v6))+216))
+					t60 := m._rlk_fence_propose(t59)
+					mem = m.memory
+					v4 = t60
+					if !(v4 == 0) {
+						goto l18
+					}
+					v4 = i64(0)
+					goto l8
+				}
+			l18:
+				t61 := int64(load64(mem, uint64(uint32(v7))+80))
+				t62 := v4
+				v5 = t61
+				p63 := v5 + i64(1)
+				if uint64(v4) > uint64(v5) {
+					p63 = t62
+				}
+				v4 = p63
+			}
+		l8:
+			store64(mem, uint64(uint32(v7))+80, uint64(v4))
+			store64(mem, uint32(v6+i32(128)), uint64(v3))
+			t64 := int32(mem[uint64(uint32(v6))+94])
+			v7 = t64
+			m._rlk_admission_leave(v6)
+			mem = m.memory
+			mem[uint64(uint32(v6))+228] = byte(i32(2))
+			t66 := v2 + i32(8)
+			t67 := v6
+			p65 := i32(1)
+			if v7 != 0 {
+				p65 = i32(3)
+			}
+			m._rlk_acquire_ask(t66, t67, p65)
+			mem = m.memory
+			t68 := int32(load32(mem, uint64(uint32(v2))+8))
+			v7 = t68
+			if v7 == 0 {
+				goto l7
+			}
+			t69 := int32(load32(mem, uint64(uint32(v2))+12))
+			store32(mem, uint64(uint32(v2))+20, uint32(t69))
+			store32(mem, uint64(uint32(v2))+16, uint32(v7))
+		l19:
+			{
+				t70 := int64(load64(mem, uint64(uint32(v2))+16))
+				store64(mem, uint32(v2), uint64(t70))
+				m._carry_out(v2+i32(24), v6, v2)
+				mem = m.memory
+				t71 := int64(load64(mem, uint64(uint32(v2))+24))
+				t72 := v2
+				v4 = t71
+				store64(mem, uint64(uint32(t72))+16, uint64(v4))
+				if int32(v4) != 0 {
+					goto l19
+				}
+			}
+		}
+	l7:
+		t73 := int32(load32(mem, uint64(uint32(v1))+216))
+		v6 = t73 + i32(520)
+		t74 := int64(load64(mem, uint32(v6)))
+		store64(mem, uint32(v6), uint64(t74+i64(1)))
+		m._rlk_votes_clear(v1)
+		mem = m.memory
+		store32(mem, uint64(uint32(v1))+184, uint32(i32(0)))
+		t75 := int64(load64(mem, uint64(uint32(v1))+192))
+		store64(mem, uint64(uint32(v1))+200, uint64(t75))
+		{
+			{
+				t76 := int32(mem[uint64(uint32(v1))+177])
+				if t76 == 0 {
+					goto l20
+				}
+				mem[uint64(uint32(v1))+177] = byte(i32(0))
+				t77 := int32(load32(mem, uint64(uint32(v1))+216))
+				t78 := v1
+				v6 = t77
+				t79 := int32(load32(mem, uint64(uint32(v6))+4))
+				t80 := int32(load32(mem, uint32(v6)))
+				t81 := int32(load32(mem, uint32(t80)))
+				t82 := m.t0[uint(t81)].(func(int32) int64)(t79)
+				mem = m.memory
+				store64(mem, uint64(uint32(t78))+200, uint64(t82))
+				m._rlk_event_add(v1, i32(1), i32(-9))
+				mem = m.memory
+				goto l21
+			}
+		l20:
+			t83 := int32(mem[uint64(uint32(v1))+179])
+			if t83 == 0 {
+				goto l21
+			}
+			mem[uint64(uint32(v1))+179] = byte(i32(0))
+			mem[uint32(v1+i32(11))] = byte(i32(247))
+			m._rlk_event_withdraw_lease(v1)
+			mem = m.memory
+		}
+	l21:
+		{
+			t84 := int32(mem[uint64(uint32(v1))+178])
+			if t84 == 0 {
+				goto l22
+			}
+			m._rlk_event_add(v1, i32(4), i32(0))
+			mem = m.memory
+		}
+	l22:
+		store64(mem, uint32(v0), uint64(i64(0)))
+	}
+l17:
+	m.___stack_pointer = v2 + i32(32)
+}
+func (m *Module) _resource_is_free(v0 int32) {
+	var v1, v2 int32
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+220))
+		t1 := int32(load32(mem, uint64(uint32(t0))+48))
+		v1 = t1
+		if v1 == 0 {
+			goto l0
+		}
+		if v1 == v0 {
+			goto l0
+		}
+		t2 := int32(mem[uint64(uint32(v1))+228])
+		if t2 != i32(3) {
+			goto l0
+		}
+		t3 := int32(load32(mem, uint64(uint32(v1))+184))
+		if t3 == 0 {
+			goto l0
+		}
+		t4 := int32(load32(mem, uint64(uint32(v1))+216))
+		v2 = t4
+		t5 := int32(load32(mem, uint64(uint32(v2))+4))
+		t6 := int32(load32(mem, uint32(v2)))
+		t7 := int32(load32(mem, uint32(t6)))
+		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
+		mem = m.memory
+		m._rlk_timer_set(v2+i32(96), v1+i32(40), t8)
+		mem = m.memory
+	}
+l0:
+	m._rlk_local_queue_leave(v0)
+	mem = m.memory
+	t9 := int32(load32(mem, uint64(uint32(v0))+216))
+	t10 := int32(load32(mem, uint64(uint32(v0))+220))
+	m._start_next(t9, t10)
+}
+func (m *Module) _stop_holding(v0, v1, v2 int32) {
+	var v3 int32
+	mem := m.memory
+	store64(mem, uint64(uint32(v0))+208, uint64(i64(0)))
+	t0 := int32(load32(mem, uint64(uint32(v0))+224))
+	v3 = t0
+	if v1 == 0 {
+		goto l0
+	}
+	m._rlk_attempt_leave(v3)
+	mem = m.memory
+	goto l1
+l0:
+	if v3 == 0 {
+		goto l2
+	}
+	m._rlk_attempt_abandon(v3)
+	mem = m.memory
+l1:
+	store32(mem, uint64(uint32(v0))+224, uint32(i32(0)))
+l2:
+	mem[uint64(uint32(v0))+228] = byte(i32(0))
+	t1 := int32(load32(mem, uint64(uint32(v0))+216))
+	m._rlk_timer_stop(t1+i32(96), v0+i32(40))
+	mem = m.memory
+	{
+		t2 := int32(load32(mem, uint64(uint32(v0))+220))
+		t3 := int32(load32(mem, uint64(uint32(t2))+48))
+		v3 = t3
+		if v3 == 0 {
+			goto l3
+		}
+		if v3 == v0 {
+			goto l3
+		}
+		t4 := int32(mem[uint64(uint32(v3))+228])
+		if t4 != i32(3) {
+			goto l3
+		}
+		t5 := int32(load32(mem, uint64(uint32(v3))+184))
+		if t5 == 0 {
+			goto l3
+		}
+		t6 := int32(load32(mem, uint64(uint32(v3))+216))
+		v1 = t6
+		t7 := int32(load32(mem, uint64(uint32(v1))+4))
+		t8 := int32(load32(mem, uint32(v1)))
+		t9 := int32(load32(mem, uint32(t8)))
+		t10 := m.t0[uint(t9)].(func(int32) int64)(t7)
+		mem = m.memory
+		m._rlk_timer_set(v1+i32(96), v3+i32(40), t10)
+		mem = m.memory
+	}
+l3:
+	m._rlk_local_queue_leave(v0)
+	mem = m.memory
+	t11 := int32(load32(mem, uint64(uint32(v0))+216))
+	t12 := int32(load32(mem, uint64(uint32(v0))+220))
+	m._start_next(t11, t12)
+	mem = m.memory
+	{
+		t13 := int32(mem[uint64(uint32(v0))+177])
+		if t13 == 0 {
+			goto l4
+		}
+		mem[uint64(uint32(v0))+177] = byte(i32(0))
+		t14 := int32(load32(mem, uint64(uint32(v0))+216))
+		t15 := v0
+		v3 = t14
+		t16 := int32(load32(mem, uint64(uint32(v3))+4))
+		t17 := int32(load32(mem, uint32(v3)))
+		t18 := int32(load32(mem, uint32(t17)))
+		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
+		mem = m.memory
+		store64(mem, uint64(uint32(t15))+200, uint64(t19))
+		m._rlk_event_add(v0, i32(1), v2)
+		mem = m.memory
+		return
+	}
+l4:
+	{
+		if v2 == 0 {
+			return
+		}
+		t20 := int32(mem[uint64(uint32(v0))+179])
+		if t20&i32(255) == 0 {
+			return
+		}
+		mem[uint64(uint32(v0))+179] = byte(i32(0))
+		mem[uint32(v0+i32(11))] = byte(v2)
+		m._rlk_event_withdraw_lease(v0)
+	}
+}
+func (m *Module) _remember(v0, v1 int32) {
+	var v2, v3 int32
+	mem := m.memory
+	store64(mem, uint64(uint32(v1))+208, uint64(i64(0)))
+	{
+		{
+			t0 := int32(mem[uint64(uint32(v1))+177])
+			if t0 == 0 {
+				goto l0
+			}
+			mem[uint64(uint32(v1))+177] = byte(i32(0))
+			t1 := int32(load32(mem, uint64(uint32(v1))+216))
+			t2 := v1
+			v2 = t1
+			t3 := int32(load32(mem, uint64(uint32(v2))+4))
+			t4 := int32(load32(mem, uint32(v2)))
+			t5 := int32(load32(mem, uint32(t4)))
+			t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+			mem = m.memory
+			store64(mem, uint64(uint32(t2))+200, uint64(t6))
+			m._rlk_event_add(v1, i32(1), i32(-9))
+			mem = m.memory
+			goto l1
+		}
+	l0:
+		t7 := int32(mem[uint64(uint32(v1))+179])
+		if t7 == 0 {
+			goto l1
+		}
+		mem[uint64(uint32(v1))+179] = byte(i32(0))
+		mem[uint32(v1+i32(11))] = byte(i32(247))
+		m._rlk_event_withdraw_lease(v1)
+		mem = m.memory
+	}
+l1:
+	mem[uint64(uint32(v1))+228] = byte(i32(8))
+	t8 := int32(load32(mem, uint64(uint32(v1))+216))
+	v2 = t8 + i32(544)
+	t9 := int64(load64(mem, uint32(v2)))
+	store64(mem, uint32(v2), uint64(t9+i64(1)))
+	mem[uint64(uint32(v1))+181] = byte(i32(0))
+	store32(mem, uint64(uint32(v1))+184, uint32(i32(1)))
+	t10 := int32(load32(mem, uint64(uint32(v1))+224))
+	store64(mem, uint64(uint32(t10))+80, uint64(i64(0)))
+	{
+		t11 := int32(load32(mem, uint64(uint32(v1))+220))
+		t12 := int32(load32(mem, uint64(uint32(t11))+48))
+		v2 = t12
+		if v2 == 0 {
+			goto l2
+		}
+		if v2 == v1 {
+			goto l2
+		}
+		t13 := int32(mem[uint64(uint32(v2))+228])
+		if t13 != i32(3) {
+			goto l2
+		}
+		t14 := int32(load32(mem, uint64(uint32(v2))+184))
+		if t14 == 0 {
+			goto l2
+		}
+		t15 := int32(load32(mem, uint64(uint32(v2))+216))
+		v3 = t15
+		t16 := int32(load32(mem, uint64(uint32(v3))+4))
+		t17 := int32(load32(mem, uint32(v3)))
+		t18 := int32(load32(mem, uint32(t17)))
+		t19 := m.t0[uint(t18)].(func(int32) int64)(t16)
+		mem = m.memory
+		m._rlk_timer_set(v3+i32(96), v2+i32(40), t19)
+		mem = m.memory
+	}
+l2:
+	m._rlk_local_queue_leave(v1)
+	mem = m.memory
+	t20 := int32(load32(mem, uint64(uint32(v1))+216))
+	t21 := int32(load32(mem, uint64(uint32(v1))+220))
+	m._start_next(t20, t21)
+	mem = m.memory
+	t22 := int64(load64(mem, uint64(uint32(v1))+192))
+	m._rlk_record_store(v0, v1, t22)
+}
+func (m *Module) _remembered(v0, v1 int32) {
+	var v2 int32
+	mem := m.memory
+	{
+		t0 := int32(mem[uint64(uint32(v0))+178])
+		if t0 == 0 {
+			return
+		}
+		mem[uint64(uint32(v0))+178] = byte(i32(0))
+		t1 := int32(load32(mem, uint64(uint32(v0))+216))
+		t2 := v0
+		v2 = t1
+		t3 := int32(load32(mem, uint64(uint32(v2))+4))
+		t4 := int32(load32(mem, uint32(v2)))
+		t5 := int32(load32(mem, uint32(t4)))
+		t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
+		mem = m.memory
+		store64(mem, uint64(uint32(t2))+200, uint64(t6))
+		m._rlk_event_add(v0, i32(4), v1)
+	}
+}
+func (m *Module) _forget(v0, v1 int32) {
+	var v2 int32
+	mem := m.memory
+	{
+		t0 := int32(load32(mem, uint64(uint32(v0))+224))
+		v2 = t0
+		if v2 == 0 {
+			goto l0
+		}
+		m._rlk_attempt_abandon(v2)
+		mem = m.memory
+		store32(mem, uint64(uint32(v0))+224, uint32(i32(0)))
+	}
+l0:
+	mem[uint64(uint32(v0))+228] = byte(i32(0))
+	t1 := int32(load32(mem, uint64(uint32(v0))+216))
+	m._rlk_timer_stop(t1+i32(96), v0+i32(40))
+	mem = m.memory
+	{
+		t2 := int32(mem[uint64(uint32(v0))+178])
+		if t2 == 0 {
+			goto l1
+		}
+		mem[uint64(uint32(v0))+178] = byte(i32(0))
+		t3 := int32(load32(mem, uint64(uint32(v0))+216))
+		t4 := v0
+		v2 = t3
+		t5 := int32(load32(mem, uint64(uint32(v2))+4))
+		t6 := int32(load32(mem, uint32(v2)))
+		t7 := int32(load32(mem, uint32(t6)))
+		t8 := m.t0[uint(t7)].(func(int32) int64)(t5)
+		mem = m.memory
+		store64(mem, uint64(uint32(t4))+200, uint64(t8))
+		m._rlk_event_add(v0, i32(4), v1)
+	}
+l1:
+	m._rlk_event_add(v0, i32(3), v1)
+}
 func (m *Module) _rlk_node_notified(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
@@ -53794,12 +54313,12 @@ l0:
 func (m *Module) _rlk_lock_set_alarm(v0 int32) {
 	store32(m.memory, uint32(v0+i32(68)), uint32(i32(65)))
 }
-func (m *Module) fn532(v0 int32, v1 int64) {
+func (m *Module) fn542(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5 int32
 	t0 := m.___stack_pointer
-	v2 = t0 - i32(64)
+	v2 = t0 - i32(80)
 	m.___stack_pointer = v2
 	v3 = v0 + i32(-40)
 	mem := m.memory
@@ -53816,67 +54335,67 @@ func (m *Module) fn532(v0 int32, v1 int64) {
 						{
 							t2 := int32(mem[uint64(uint32(v3))+165])
 							if t2 == 0 {
-								goto l5
+								goto l6
 							}
 							t3 := int32(mem[uint64(uint32(v3))+163])
 							if t3 != 0 {
-								goto l5
+								goto l6
 							}
 							v4 = i64(-1)
-							goto l6
+							goto l7
 						}
-					l5:
+					l6:
 						t4 := int64(load64(mem, uint64(uint32(v3))+104))
 						v4 = t4
 					}
-				l6:
+				l7:
 					if uint64(v4) > uint64(v1) {
 						if v0 == i32(4) {
 							t16 := m._rlk_admission_wait(v3)
 							mem = m.memory
 							if t16 != 0 {
-								goto l12
+								goto l13
 							}
-							m._rlk_node_queue_rejoin(v2+i32(40), v3)
+							m._rlk_node_queue_rejoin(v2+i32(56), v3)
 							mem = m.memory
-							t17 := int32(load32(mem, uint64(uint32(v2))+40))
+							t17 := int32(load32(mem, uint64(uint32(v2))+56))
 							v0 = t17
 							if v0 == 0 {
-								goto l12
+								goto l13
 							}
-							t18 := int64(load32(mem, uint64(uint32(v2))+44))
-							store64(mem, uint64(uint32(v2))+48, uint64(t18<<32|int64(uint32(v0))))
-						l17:
+							t18 := int64(load32(mem, uint64(uint32(v2))+60))
+							store64(mem, uint64(uint32(v2))+64, uint64(t18<<32|int64(uint32(v0))))
+						l18:
 							{
-								t19 := int64(load64(mem, uint64(uint32(v2))+48))
+								t19 := int64(load64(mem, uint64(uint32(v2))+64))
 								store64(mem, uint64(uint32(v2))+16, uint64(t19))
-								m._carry_out(v2+i32(56), v3, v2+i32(16))
+								m._carry_out(v2+i32(72), v3, v2+i32(16))
 								mem = m.memory
-								t20 := int64(load64(mem, uint64(uint32(v2))+56))
+								t20 := int64(load64(mem, uint64(uint32(v2))+72))
 								t21 := v2
 								v1 = t20
-								store64(mem, uint64(uint32(t21))+48, uint64(v1))
+								store64(mem, uint64(uint32(t21))+64, uint64(v1))
 								if int32(v1) != 0 {
-									goto l17
+									goto l18
 								}
-								goto l12
+								goto l13
 							}
 						}
-						store64(mem, uint64(uint32(v2))+48, uint64(i64(3)))
-					l16:
+						store64(mem, uint64(uint32(v2))+64, uint64(i64(3)))
+					l17:
 						{
-							t13 := int64(load64(mem, uint64(uint32(v2))+48))
+							t13 := int64(load64(mem, uint64(uint32(v2))+64))
 							store64(mem, uint64(uint32(v2))+24, uint64(t13))
-							m._carry_out(v2+i32(56), v3, v2+i32(24))
+							m._carry_out(v2+i32(72), v3, v2+i32(24))
 							mem = m.memory
-							t14 := int64(load64(mem, uint64(uint32(v2))+56))
+							t14 := int64(load64(mem, uint64(uint32(v2))+72))
 							t15 := v2
 							v1 = t14
-							store64(mem, uint64(uint32(t15))+48, uint64(v1))
+							store64(mem, uint64(uint32(t15))+64, uint64(v1))
 							if int32(v1) != 0 {
-								goto l16
+								goto l17
 							}
-							goto l12
+							goto l13
 						}
 					}
 					{
@@ -53884,131 +54403,169 @@ func (m *Module) fn532(v0 int32, v1 int64) {
 						mem = m.memory
 						v0 = t5
 						if v0 != 0 {
-							goto l8
+							goto l9
 						}
-						t6 := int32(int8(mem[uint64(uint32(v3))+169]))
+						t6 := int32(int8(mem[uint64(uint32(v3))+170]))
 						v0 = t6
 						if v0 == 0 {
 							t8 := int32(mem[uint64(uint32(v3))+166])
 							if t8 != 0 {
-								goto l12
+								goto l13
 							}
 							{
 								t9 := int32(mem[uint64(uint32(v3))+228])
 								if t9 != i32(1) {
-									goto l13
+									goto l14
 								}
 								m._rlk_local_queue_leave(v3)
 								mem = m.memory
 							}
-						l13:
-							store64(mem, uint64(uint32(v2))+48, uint64(i64(3)))
 						l14:
+							store64(mem, uint64(uint32(v2))+64, uint64(i64(3)))
+						l15:
 							{
-								t10 := int64(load64(mem, uint64(uint32(v2))+48))
+								t10 := int64(load64(mem, uint64(uint32(v2))+64))
 								store64(mem, uint64(uint32(v2))+32, uint64(t10))
-								m._carry_out(v2+i32(56), v3, v2+i32(32))
+								m._carry_out(v2+i32(72), v3, v2+i32(32))
 								mem = m.memory
-								t11 := int64(load64(mem, uint64(uint32(v2))+56))
+								t11 := int64(load64(mem, uint64(uint32(v2))+72))
 								t12 := v2
 								v1 = t11
-								store64(mem, uint64(uint32(t12))+48, uint64(v1))
+								store64(mem, uint64(uint32(t12))+64, uint64(v1))
 								if int32(v1) != 0 {
-									goto l14
+									goto l15
 								}
-								goto l12
+								goto l13
 							}
 						}
 					}
-				l8:
+				l9:
 					{
 						if v0 != i32(-4) {
-							goto l10
+							goto l11
 						}
 						v5 = i32(-6)
 						t7 := int64(load64(mem, uint64(uint32(v3))+104))
 						if t7 != i64(0) {
-							goto l11
+							goto l12
 						}
 					}
-				l10:
-					v5 = v0
 				l11:
+					v5 = v0
+				l12:
 					m._acquire_is_over(v3, v5, v1)
 					mem = m.memory
-					goto l12
+					goto l13
 				case 5, 6:
-					m._rlk_lease_alarm(v2+i32(56), v3, v1)
+					m._rlk_lease_alarm(v2+i32(72), v3, v1)
 					mem = m.memory
-					goto l18
-				case 0:
-					t22 := int32(load32(mem, uint64(uint32(v3))+224))
+					goto l19
+				case 8:
+					t22 := int32(load32(mem, uint64(uint32(v3))+216))
+					t23 := v2 + i32(48)
+					t24 := v3
 					v0 = t22
+					t25 := int32(load32(mem, uint64(uint32(v0))+4))
+					t26 := int32(load32(mem, uint32(v0)))
+					t27 := int32(load32(mem, uint32(t26)))
+					t28 := m.t0[uint(t27)].(func(int32) int64)(t25)
+					mem = m.memory
+					m._rlk_record_store(t23, t24, t28)
+					mem = m.memory
+					t29 := int32(load32(mem, uint64(uint32(v2))+48))
+					v0 = t29
 					if v0 == 0 {
-						goto l12
+						goto l13
+					}
+					t30 := int64(load32(mem, uint64(uint32(v2))+52))
+					store64(mem, uint64(uint32(v2))+64, uint64(t30<<32|int64(uint32(v0))))
+				l20:
+					{
+						t31 := int64(load64(mem, uint64(uint32(v2))+64))
+						store64(mem, uint64(uint32(v2))+40, uint64(t31))
+						m._carry_out(v2+i32(72), v3, v2+i32(40))
+						mem = m.memory
+						t32 := int64(load64(mem, uint64(uint32(v2))+72))
+						t33 := v2
+						v1 = t32
+						store64(mem, uint64(uint32(t33))+64, uint64(v1))
+						if int32(v1) != 0 {
+							goto l20
+						}
+						goto l13
+					}
+				case 0:
+					t34 := int32(load32(mem, uint64(uint32(v3))+224))
+					v0 = t34
+					if v0 == 0 {
+						goto l13
 					}
 					m._rlk_attempt_abandon(v0)
 					mem = m.memory
 					store32(mem, uint64(uint32(v3))+224, uint32(i32(0)))
-					goto l12
+					goto l13
 				case 2:
-					m._rlk_acquire_alarm(v2+i32(56), v3, v1)
+					m._rlk_acquire_alarm(v2+i32(72), v3, v1)
 					mem = m.memory
 				}
 			}
-		l18:
-			t23 := int64(load64(mem, uint64(uint32(v2))+56))
-			v4 = t23
+		l19:
+			t35 := int64(load64(mem, uint64(uint32(v2))+72))
+			v4 = t35
 			if int32(v4) != 0 {
-				goto l19
+				goto l21
 			}
 		}
 	l4:
-		t24 := m._rlk_votes_close_if_late(v3, v1)
+		t36 := m._rlk_votes_close_if_late(v3, v1)
 		mem = m.memory
-		if t24 == 0 {
-			goto l12
+		if t36 == 0 {
+			goto l13
 		}
 		{
-			t25 := int32(mem[uint64(uint32(v3))+228])
-			switch t25 + i32(-2) {
+			t37 := int32(mem[uint64(uint32(v3))+228])
+			switch t37 + i32(-2) {
 			case 0:
-				m._rlk_acquire_decide(v2+i32(56), v3)
+				m._rlk_acquire_decide(v2+i32(72), v3)
 				mem = m.memory
-				goto l23
+				goto l26
 			case 4, 5:
-				m._rlk_lease_decide(v2+i32(56), v3)
+				m._rlk_lease_decide(v2+i32(72), v3)
 				mem = m.memory
-				goto l23
+				goto l26
+			case 6:
+				m._rlk_record_decide(v2+i32(72), v3)
+				mem = m.memory
+				goto l26
 			default:
-				store64(mem, uint64(uint32(v2))+56, uint64(i64(0)))
+				store64(mem, uint64(uint32(v2))+72, uint64(i64(0)))
 			}
 		}
-	l23:
-		t26 := int64(load64(mem, uint64(uint32(v2))+56))
-		v4 = t26
+	l26:
+		t38 := int64(load64(mem, uint64(uint32(v2))+72))
+		v4 = t38
 		if int32(v4) == 0 {
-			goto l12
+			goto l13
 		}
 	}
-l19:
-	store64(mem, uint64(uint32(v2))+48, uint64(v4))
-l24:
+l21:
+	store64(mem, uint64(uint32(v2))+64, uint64(v4))
+l27:
 	{
-		t27 := int64(load64(mem, uint64(uint32(v2))+48))
-		store64(mem, uint64(uint32(v2))+8, uint64(t27))
-		m._carry_out(v2+i32(56), v3, v2+i32(8))
+		t39 := int64(load64(mem, uint64(uint32(v2))+64))
+		store64(mem, uint64(uint32(v2))+8, uint64(t39))
+		m._carry_out(v2+i32(72), v3, v2+i32(8))
 		mem = m.memory
-		t28 := int64(load64(mem, uint64(uint32(v2))+56))
-		t29 := v2
-		v1 = t28
-		store64(mem, uint64(uint32(t29))+48, uint64(v1))
+		t40 := int64(load64(mem, uint64(uint32(v2))+72))
+		t41 := v2
+		v1 = t40
+		store64(mem, uint64(uint32(t41))+64, uint64(v1))
 		if int32(v1) != 0 {
-			goto l24
+			goto l27
 		}
 	}
-l12:
-	m.___stack_pointer = v2 + i32(64)
+l13:
+	m.___stack_pointer = v2 + i32(80)
 }
 func (m *Module) _new_attempt_with_token(v0 int32) int32 {
 	var v1, v2 int32
@@ -54093,7 +54650,7 @@ func (m *Module) _rlk_survey_start(v0, v1, v2 int32) {
 	mem := m.memory
 	store32(mem, uint64(uint32(v0))+16, uint32(v2))
 	store32(mem, uint64(uint32(v0))+12, uint32(v1))
-	store32(mem, uint32(v0), uint32(i32(77616)))
+	store32(mem, uint32(v0), uint32(i32(77680)))
 	store32(mem, uint32(v0+i32(52)), uint32(i32(66)))
 	t0 := int32(load32(mem, uint64(uint32(v1))+64))
 	t1 := v0
@@ -54142,7 +54699,7 @@ l0:
 	}
 	m._rlk_timer_set(t15, t16, p17)
 }
-func (m *Module) fn535(v0 int32, v1 int64) {
+func (m *Module) fn545(v0 int32, v1 int64) {
 	var v2, v3 int32
 	var v4 int64
 	var v5, v6, v7, v8, v9 int32
@@ -54380,7 +54937,7 @@ func (m *Module) _rlk_surveys_close(v0 int32) {
 		}
 	}
 }
-func (m *Module) fn538(v0, v1, v2 int32) {
+func (m *Module) fn548(v0, v1, v2 int32) {
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v1))+20])
@@ -54400,7 +54957,7 @@ l0:
 	t5 := int32(load16(mem, uint64(uint32(v0))+90))
 	store16(mem, uint64(uint32(v2))+58, uint16(t5))
 }
-func (m *Module) fn539(v0, v1, v2, v3 int32) {
+func (m *Module) fn549(v0, v1, v2, v3 int32) {
 	var v4, v5, v6, v7, v8 int32
 	var v9 int64
 	var v10, v11, v12, v13 int32
@@ -54479,7 +55036,7 @@ func (m *Module) fn539(v0, v1, v2, v3 int32) {
 					v6 = i32(9)
 				l4:
 					{
-						t21 := m._memcmp(v13+v6+i32(-9), i32(77624), i32(9))
+						t21 := m._memcmp(v13+v6+i32(-9), i32(77688), i32(9))
 						mem = m.memory
 						v7 = t21
 						var p22 int32
@@ -54945,7 +55502,7 @@ func (m *Module) _rlk_switch_note(v0, v1 int32, v2, v3 int64) {
 			}
 			t69 := int32(load32(mem, uint64(uint32(v0))+4))
 			store32(mem, uint32(v4), uint32(t69+i32(1)))
-			m._rlk_trace(v9, i32(51878), v4)
+			m._rlk_trace(v9, i32(51936), v4)
 			mem = m.memory
 			store64(mem, uint32(v0+i32(1528)), uint64(v3))
 			t70 := int64(load64(mem, uint64(uint32(v1))+16))
@@ -55119,7 +55676,7 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+32, uint32(v1))
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(69)))
 }
-func (m *Module) fn544(v0 int32, v1 int64) {
+func (m *Module) fn554(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	var v11 int64
 	mem := m.memory
@@ -55143,40 +55700,43 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 		}
 	l1:
 		{
+			t3 := int64(load64(mem, uint64(uint32(v2))+104))
+			if t3 == 0 {
+				goto l2
+			}
 			{
 				if v3&i32(255) == i32(1) {
-					goto l2
-				}
-				t3 := int32(mem[uint32(v2+i32(169))])
-				if t3 != 0 {
-					goto l2
-				}
-				t4 := int32(mem[uint32(v2+i32(167))])
-				if t4 == 0 {
 					goto l3
 				}
+				t4 := int32(mem[uint32(v2+i32(170))])
+				if t4 != 0 {
+					goto l3
+				}
+				t5 := int32(mem[uint32(v2+i32(167))])
+				if t5 == 0 {
+					goto l2
+				}
 			}
-		l2:
-			t5 := int32(load32(mem, uint64(uint32(v2))+216))
-			v5 = t5
-			t6 := int32(load32(mem, uint64(uint32(v5))+4))
-			t7 := int32(load32(mem, uint64(uint32(v5))+68))
-			t8 := int32(load32(mem, uint32(v5)))
-			t9 := int32(load32(mem, uint64(uint32(t8))+12))
-			t10 := m.t0[uint(t9)].(func(int32, int32) int32)(t6, t7*i32(288)+i32(128))
+		l3:
+			t6 := int32(load32(mem, uint64(uint32(v2))+216))
+			v5 = t6
+			t7 := int32(load32(mem, uint64(uint32(v5))+4))
+			t8 := int32(load32(mem, uint64(uint32(v5))+68))
+			t9 := int32(load32(mem, uint32(v5)))
+			t10 := int32(load32(mem, uint64(uint32(t9))+12))
+			t11 := m.t0[uint(t10)].(func(int32, int32) int32)(t7, t8*i32(288)+i32(128))
 			mem = m.memory
-			v6 = t10
+			v6 = t11
 			if v6 == 0 {
-				goto l3
+				goto l2
 			}
 			store32(mem, uint32(v6), uint32(v0))
-			t11 := int32(load32(mem, uint64(uint32(v0))+64))
 			t12 := int32(load32(mem, uint64(uint32(v0))+32))
-			t13 := v0
+			t13 := v6
 			v2 = t12
 			v3 = v2 + i32(148)
 			t14 := int32(load32(mem, uint32(v3)))
-			store32(mem, uint64(uint32(t13))+64, uint32(t11|t14))
+			store32(mem, uint64(uint32(t13))+16, uint32(t14))
 			store32(mem, uint32(v3), uint32(i32(0)))
 			{
 				t15 := int32(mem[uint64(uint32(v2))+228])
@@ -55189,12 +55749,12 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 					goto l4
 				}
 				t18 := int32(load32(mem, uint64(uint32(v2))+216))
-				t19 := v0
+				t19 := v6
 				v2 = t18
 				t20 := int32(load32(mem, uint32(v2+i32(88))))
 				t21 := int32(load32(mem, uint64(uint32(v2))+84))
-				t22 := int32(load32(mem, uint64(uint32(v0))+64))
-				store32(mem, uint64(uint32(t19))+64, uint32(t20|t21|t22))
+				t22 := int32(load32(mem, uint64(uint32(v6))+16))
+				store32(mem, uint64(uint32(t19))+16, uint32(t20|t21|t22))
 			}
 		l4:
 			t23 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -55235,19 +55795,20 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 							goto l6
 						}
 						t35 := int64(load64(mem, uint32(v10+i32(1536))))
-						t36 := int64(load64(mem, uint64(uint32(v0))+48))
-						var p37 int32
-						if uint64(t35) >= uint64(t36) {
-							p37 = 1
+						t36 := int32(load32(mem, uint64(uint32(v0))+32))
+						t37 := int64(load64(mem, uint64(uint32(t36))+192))
+						var p38 int32
+						if uint64(t35) >= uint64(t37) {
+							p38 = 1
 						}
-						v4 = p37
+						v4 = p38
 					}
 				l6:
 					v2 = v2 + i32(1760)
 					v4 = v9 | i32_shl(v4, v3)
 					v3 = v3 + i32(1)
-					t38 := int32(load32(mem, uint64(uint32(v7))+64))
-					if uint32(v3) < uint32(t38) {
+					t39 := int32(load32(mem, uint64(uint32(v7))+64))
+					if uint32(v3) < uint32(t39) {
 						goto l7
 					}
 				}
@@ -55255,65 +55816,65 @@ func (m *Module) fn544(v0 int32, v1 int64) {
 		l5:
 			v2 = i32(0)
 			{
-				t39 := int32(mem[uint32(v0+i32(90))])
-				if t39 == 0 {
+				t40 := int32(load32(mem, uint32(v0+i32(56))))
+				if t40 == 0 {
 					goto l8
 				}
-				t40 := int32(load32(mem, uint64(uint32(v0))+32))
-				t41 := int32(load32(mem, uint64(uint32(t40))+224))
-				if t41 != 0 {
+				t41 := int32(load32(mem, uint64(uint32(v0))+32))
+				t42 := int32(load32(mem, uint64(uint32(t41))+224))
+				if t42 != 0 {
 					goto l8
 				}
-				t42 := int32(load32(mem, uint64(uint32(v7))+84))
-				v3 = t42 & v4
+				t43 := int32(load32(mem, uint64(uint32(v7))+84))
+				v3 = t43 & v4
 				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-				t43 := int32(mem[uint32(v7+i32(92))])
-				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t43) {
+				t44 := int32(mem[uint32(v7+i32(92))])
+				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t44) {
 					goto l8
 				}
 				v2 = i32(1)
-				t44 := int32(load32(mem, uint32(v7+i32(88))))
-				v3 = t44
+				t45 := int32(load32(mem, uint32(v7+i32(88))))
+				v3 = t45
 				if v3 == 0 {
 					goto l8
 				}
 				v2 = v3 & v4
 				v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 				v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-				t45 := int32(mem[uint32(v7+i32(93))])
-				var p46 int32
-				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t45) {
-					p46 = 1
+				t46 := int32(mem[uint32(v7+i32(93))])
+				var p47 int32
+				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t46) {
+					p47 = 1
 				}
-				v2 = p46
+				v2 = p47
 			}
 		l8:
 			store32(mem, uint64(uint32(v6))+124, uint32(i32(70)))
 			store32(mem, uint64(uint32(v6))+120, uint32(i32(71)))
 			store32(mem, uint64(uint32(v6))+116, uint32(i32(72)))
-			mem[uint64(uint32(v6))+16] = byte(v2)
+			mem[uint64(uint32(v6))+20] = byte(v2)
 			store32(mem, uint64(uint32(v0))+40, uint32(v6))
-			t47 := int32(mem[uint32(v5+i32(59))])
-			mem[uint64(uint32(v6))+111] = byte(t47)
-			t48 := int32(load32(mem, uint32(v0+i32(36))))
-			t49 := m._rlk_name_hold(t48)
+			t48 := int32(mem[uint32(v5+i32(59))])
+			mem[uint64(uint32(v6))+111] = byte(t48)
+			t49 := int32(load32(mem, uint32(v0+i32(36))))
+			t50 := m._rlk_name_hold(t49)
 			mem = m.memory
-			m._rlk_survey_start(v6+i32(24), v5, t49)
+			m._rlk_survey_start(v6+i32(24), v5, t50)
 			mem = m.memory
 			return
 		}
-	l3:
-		t50 := int32(load32(mem, uint64(uint32(v2))+216))
-		t51 := int64(load64(mem, uint32(v0+i32(56))))
-		t52 := t50 + i32(96)
-		t53 := v0
-		v11 = v1 + t51
-		p54 := v11
+	l2:
+		t51 := int32(load32(mem, uint64(uint32(v2))+216))
+		t52 := int64(load64(mem, uint32(v0+i32(48))))
+		t53 := t51 + i32(96)
+		t54 := v0
+		v11 = v1 + t52
+		p55 := v11
 		if uint64(v11) < uint64(v1) {
-			p54 = i64(-1)
+			p55 = i64(-1)
 		}
-		m._rlk_timer_set(t52, t53, p54)
+		m._rlk_timer_set(t53, t54, p55)
 	}
 }
 func (m *Module) _free_look(v0 int32) {
@@ -55327,17 +55888,11 @@ func (m *Module) _free_look(v0 int32) {
 	m.t0[uint(t3)].(func(int32, int32))(t1, v0+i32(-24))
 }
 func (m *Module) _on_survey_done(v0, v1 int32) {
-	var v2, v3, v4, v5 int32
-	var v6, v7 int64
-	var v8, v9, v10, v11, v12, v13, v14, v15 int32
-	var v16 int64
-	var v17, v18 int32
-	var v19, v20 int64
-	var v21 int32
-	var v22, v23 int64
-	var v24 int32
-	var v25 int64
-	var v26, v27 int32
+	var v2, v3, v4 int32
+	var v5, v6 int64
+	var v7 int32
+	var v8, v9 int64
+	var v10, v11, v12, v13, v14, v15, v16, v17, v18, v19 int32
 	mem := m.memory
 	{
 		v2 = v0 + i32(-24)
@@ -55351,1065 +55906,766 @@ func (m *Module) _on_survey_done(v0, v1 int32) {
 				goto l1
 			}
 			t1 := int32(load32(mem, uint64(uint32(v3))+32))
-			v1 = t1
-			t2 := int32(mem[uint64(uint32(v1))+228])
+			v4 = t1
+			t2 := int32(mem[uint64(uint32(v4))+228])
 			if uint32((t2+i32(-1))&i32(255)) > uint32(i32(3)) {
 				goto l1
 			}
-			v4 = v3 + i32(72)
-			t3 := v4
-			v5 = v2 + i32(80)
-			t4 := int32(mem[uint32(v1+i32(168))])
-			p5 := v5
-			if t4 != 0 {
-				p5 = t3
-			}
-			t6 := int64(load64(mem, uint32(p5)))
-			v6 = t6
-			t7 := int32(load32(mem, uint64(uint32(v2))+36))
-			v1 = t7
-			t8 := int32(load32(mem, uint64(uint32(v1))+4))
-			t9 := int32(load32(mem, uint32(v1)))
-			t10 := int32(load32(mem, uint32(t9)))
-			t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
-			mem = m.memory
-			v7 = t11
-			t12 := int32(load32(mem, uint64(uint32(v3))+412))
-			v1 = t12
-			t13 := int32(load32(mem, uint64(uint32(v3))+408))
-			v8 = t13
-			store64(mem, uint64(uint32(v3))+408, uint64(i64(0)))
-			v9 = v2 + i32(24)
+			t3 := int64(load64(mem, uint32(v3+i32(392))))
+			v5 = t3
+			t4 := int64(load64(mem, uint64(uint32(v2))+80))
+			v6 = t4
+			t5 := int32(load32(mem, uint64(uint32(v2))+36))
+			v7 = t5
+			t6 := int64(load32(mem, uint32(v7+i32(12))))
+			t7 := int64(load32(mem, uint64(uint32(v7))+8))
+			v8 = t7
+			t8 := int64(uint64(t6*v8+i64(999)) / uint64(i64(1000)))
+			v9 = t8
+			v10 = v2 + i32(24)
+			t9 := int32(mem[uint32(v3+i32(388))])
+			v11 = t9
+			t10 := int32(load32(mem, uint32(v3+i32(384))))
+			v12 = t10
+			v13 = i32(0)
+			v14 = i32(32)
 			{
 				{
-					{
-						{
-							{
-								{
-									t14 := int32(load32(mem, uint64(uint32(v2))+96))
-									if t14 == 0 {
-										goto l2
-									}
-									v10 = v1 | v8
-									v11 = v3 + i32(432)
-									v12 = v0 + i32(136)
-									v1 = i32(0)
-									v13 = v0
-								l18:
-									{
-										{
-											{
-												{
-													v8 = v2 + v1*i32(288)
-													t15 := int32(mem[uint32(v8+i32(130))])
-													if t15 == 0 {
-														goto l3
-													}
-													t16 := int64(load64(mem, uint32(v8+i32(144))))
-													if t16 < i64(0) {
-														goto l3
-													}
-													{
-														t17 := int32(load32(mem, uint32(v8+i32(156))))
-														v14 = t17
-														if v14 != i32(14) {
-															goto l4
-														}
-														t18 := m._memcmp(v8+i32(160), i32(50425), i32(14))
-														mem = m.memory
-														if t18 == 0 {
-															goto l3
-														}
-													}
-												l4:
-													t19 := m._is_ours(v2, v1)
-													mem = m.memory
-													if t19 != 0 {
-														goto l3
-													}
-													t20 := int32(mem[uint32(v8+i32(134))])
-													if t20 != 0 {
-														goto l3
-													}
-													t21 := m._rlk_holder_nodes(v9, v1)
-													mem = m.memory
-													t22 := m._rlk_holder_may_hold(v9, t21)
-													mem = m.memory
-													if t22 != 0 {
-														goto l5
-													}
-												}
-											l3:
-												{
-													{
-														t23 := int32(mem[uint32(v8+i32(129))])
-														if t23 != 0 {
-															goto l6
-														}
-														v8 = i32(1)
-														goto l7
-													}
-												l6:
-													{
-														t24 := int32(mem[uint32(v8+i32(136))])
-														if t24 != 0 {
-															goto l8
-														}
-														v8 = i32(0)
-														goto l7
-													}
-												l8:
-													t25 := int32(load32(mem, uint64(uint32(v2))+36))
-													t26 := int32(load32(mem, uint64(uint32(t25))+60))
-													t27 := int64(load64(mem, uint64(uint32(t26+v1*i32(1760)))+64))
-													t28 := int32(load32(mem, uint32(v2)))
-													t29 := int64(load64(mem, uint32(t28+v1<<5+i32(440))))
-													var p30 int32
-													if t27 != t29 {
-														p30 = 1
-													}
-													v8 = p30
-												}
-											l7:
-												t31 := int32(load32(mem, uint64(uint32(v3))+412))
-												store32(mem, uint64(uint32(v3))+412, uint32(i32_shl(v8, v1)&v10|t31))
-												goto l9
-											}
-										l5:
-											t32 := int32(load32(mem, uint64(uint32(v2))+36))
-											v15 = t32
-											t33 := int64(load64(mem, uint64(uint32(v15))+280))
-											v16 = t33
-											{
-												p34 := i32(256)
-												if uint32(v14) < uint32(i32(256)) {
-													p34 = v14
-												}
-												v8 = p34
-												if v8 == 0 {
-													goto l10
-												}
-												v17 = v8 & i32(3)
-												v14 = i32(0)
-												if uint32(v8+i32(-1)) < uint32(i32(3)) {
-													goto l11
-												}
-												v18 = v8 & i32(508)
-												v14 = i32(0)
-											l12:
-												{
-													t35 := v16
-													v8 = v13 + v14
-													t36 := int64(mem[uint32(v8+i32(136))])
-													t37 := int64(mem[uint32(v8+i32(137))])
-													t38 := int64(mem[uint32(v8+i32(138))])
-													t39 := int64(mem[uint32(v8+i32(139))])
-													v16 = ((((t35^t36)*i64(0x100000001b3)^t37)*i64(0x100000001b3)^t38)*i64(0x100000001b3) ^ t39) * i64(0x100000001b3)
-													t40 := v18
-													v14 = v14 + i32(4)
-													if t40 != v14 {
-														goto l12
-													}
-												}
-											l11:
-												if v17 == 0 {
-													goto l10
-												}
-												v8 = v12 + v14
-											l13:
-												{
-													t41 := int64(mem[uint32(v8)])
-													v16 = (v16 ^ t41) * i64(0x100000001b3)
-													v8 = v8 + i32(1)
-													v17 = v17 + i32(-1)
-													if v17 != 0 {
-														goto l13
-													}
-												}
-											}
-										l10:
-											v16 = int64(uint64(v16)>>32) ^ v16
-											t42 := int32(load32(mem, uint64(uint32(v15))+60))
-											t43 := int64(load64(mem, uint64(uint32(t42+v1*i32(1760)))+64))
-											v19 = t43
-											{
-												v15 = i32_shl(i32(1), v1)
-												if v15&v10 == 0 {
-													goto l14
-												}
-												t44 := int64(load64(mem, uint32(v3+v1<<5+i32(416))))
-												if t44 == v16 {
-													goto l15
-												}
-											}
-										l14:
-											v8 = v3 + v1<<5
-											store64(mem, uint32(v8+i32(440)), uint64(v19))
-											v17 = v8 + i32(432)
-											store64(mem, uint32(v17), uint64(v7))
-											v18 = v8 + i32(424)
-											store64(mem, uint32(v18), uint64(v6))
-											store64(mem, uint32(v8+i32(416)), uint64(v16))
-											v14 = i32(0)
-											v8 = v11
-											v20 = v7
-										l17:
-											{
-												if i32_shr_u(v10, v14)&i32(1) == 0 {
-													goto l16
-												}
-												t45 := int64(load64(mem, uint32(v8+i32(-16))))
-												if t45 != v16 {
-													goto l16
-												}
-												t46 := int64(load64(mem, uint32(v8)))
-												v19 = t46
-												if uint64(v19) >= uint64(v20) {
-													goto l16
-												}
-												store64(mem, uint32(v17), uint64(v19))
-												t47 := int64(load64(mem, uint32(v8+i32(-8))))
-												store64(mem, uint32(v18), uint64(t47))
-												v20 = v19
-											}
-										l16:
-											v8 = v8 + i32(32)
-											v14 = v14 + i32(1)
-											if v14 != i32(32) {
-												goto l17
-											}
-										l15:
-											t48 := int32(load32(mem, uint64(uint32(v3))+408))
-											store32(mem, uint64(uint32(v3))+408, uint32(t48|v15))
-										}
-									l9:
-										v12 = v12 + i32(288)
-										v13 = v13 + i32(288)
-										v1 = v1 + i32(1)
-										t49 := int32(load32(mem, uint64(uint32(v2))+96))
-										t50 := v1
-										v8 = t49
-										if uint32(t50) < uint32(v8) {
-											goto l18
-										}
-									}
-									t51 := int32(load32(mem, uint64(uint32(v3))+32))
-									v14 = t51
-									v21 = v3 + i32(90)
-									t52 := int32(mem[uint32(v21)])
-									if t52 == 0 {
-										goto l19
-									}
-									if v8 == 0 {
-										goto l20
-									}
-									v8 = v0 + i32(136)
-									v17 = v3 + i32(120)
-									v19 = i64(-1)
-									v15 = i32(0)
-									v13 = i32(432)
-									v18 = i32(32)
-									v1 = i32(0)
-								l23:
-									{
-										{
-											t53 := int32(load32(mem, uint32(v2)))
-											v10 = t53
-											t54 := int32(load32(mem, uint64(uint32(v10))+408))
-											if i32_shr_u(t54, v1)&i32(1) == 0 {
-												goto l21
-											}
-											t55 := int32(load32(mem, uint32(v8+i32(-4))))
-											v12 = t55
-											t56 := int32(load32(mem, uint64(uint32(v3))+116))
-											if v12 != t56 {
-												goto l21
-											}
-											t58 := v8
-											t59 := v17
-											p57 := i32(256)
-											if uint32(v12) < uint32(i32(256)) {
-												p57 = v12
-											}
-											t60 := m._memcmp(t58, t59, p57)
-											mem = m.memory
-											if t60 != 0 {
-												goto l21
-											}
-											t61 := int64(load64(mem, uint32(v10+v13)))
-											v16 = t61
-											t62 := m._rlk_holder_nodes(v9, v1)
-											mem = m.memory
-											v12 = t62
-											v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-											v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-											v12 = int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009)) >> 24)
-											if uint64(v16) < uint64(v19) {
-												goto l22
-											}
-											if v16 != v19 {
-												goto l21
-											}
-											if uint32(v12) <= uint32(v15) {
-												goto l21
-											}
-										l22:
-											v19 = v16
-											v15 = v12
-											v18 = v1
-										}
-									l21:
-										v8 = v8 + i32(288)
-										v13 = v13 + i32(32)
-										v1 = v1 + i32(1)
-										t63 := int32(load32(mem, uint64(uint32(v2))+96))
-										if uint32(v1) < uint32(t63) {
-											goto l23
-										}
-									}
-									if v18 == i32(32) {
-										goto l20
-									}
-									v1 = v3 + i32(380)
-									t64 := int32(load32(mem, uint32(v1)))
-									v11 = t64
-									t65 := int32(load32(mem, uint64(uint32(v2))+36))
-									v15 = t65
-									t66 := int64(load32(mem, uint32(v15+i32(12))))
-									v16 = t66
-									t67 := int64(load64(mem, uint32(v3+i32(392))))
-									v22 = t67
-									t68 := int64(load32(mem, uint64(uint32(v15))+8))
-									v20 = t68
-									t69 := int64(load64(mem, uint64(uint32(v2))+80))
-									v23 = t69
-									t70 := m._rlk_holder_nodes(v9, v18)
-									mem = m.memory
-									store32(mem, uint32(v3+i32(376)), uint32(t70))
-									t71 := m._rlk_holder_nodes(v9, v18)
-									mem = m.memory
-									t72 := m._rlk_holder_unknown(v9)
-									mem = m.memory
-									t73 := v1
-									v24 = t71 & (t72 ^ i32(-1))
-									store32(mem, uint32(t73), uint32(v24))
-									t74 := int64(uint64(v16*v20+i64(999)) / uint64(i64(1000)))
-									v25 = t74
-									v19 = i64(0)
-									{
-										t75 := int32(load32(mem, uint64(uint32(v2))+36))
-										v17 = t75
-										t76 := int32(load32(mem, uint64(uint32(v17))+64))
-										v13 = t76
-										if v13 == 0 {
-											goto l24
-										}
-										t77 := int64(load64(mem, uint32(v3+i32(384))))
-										v16 = t77
-										t78 := int64(load32(mem, uint32(v17+i32(20))))
-										t79 := v16
-										v19 = t78 * i64(1000)
-										v7 = t79 - v19
-										p80 := v7
-										if uint64(v7) > uint64(v16) {
-											p80 = i64(0)
-										}
-										v16 = p80
-										t81 := int32(load32(mem, uint64(uint32(v17))+60))
-										v1 = t81 + i32(1560)
-										t82 := int32(load32(mem, uint64(uint32(v3))+376))
-										v10 = t82
-										v8 = i32(0)
-										v12 = i32(1)
-									l28:
-										{
-											{
-												if i32_shr_u(v10, v8)&i32(1) == 0 {
-													goto l25
-												}
-												t83 := int32(load32(mem, uint32(v1)))
-												if t83 != 0 {
-													goto l25
-												}
-												t84 := int64(load64(mem, uint32(v1+i32(-1496))))
-												if uint64(t84) > uint64(v16) {
-													goto l26
-												}
-											}
-										l25:
-											{
-												t85 := int32(load32(mem, uint32(v1+i32(-1552))))
-												if t85 != i32(1) {
-													goto l27
-												}
-												t86 := int64(load64(mem, uint32(v1+i32(-1216))))
-												if t86 == 0 {
-													goto l26
-												}
-											}
-										l27:
-											v1 = v1 + i32(1760)
-											v8 = v8 + i32(1)
-											var p87 int32
-											if uint32(v8) < uint32(v13) {
-												p87 = 1
-											}
-											v12 = p87
-											if v13 != v8 {
-												goto l28
-											}
-										}
-									l26:
-										p88 := i64(0)
-										if v12&i32(1) != 0 {
-											p88 = v19
-										}
-										v19 = p88
-									}
-								l24:
-									v1 = v3 + i32(400)
-									t89 := int32(mem[uint32(v1)])
-									t90 := int64(load64(mem, uint32(v5)))
-									t91 := v1
-									v7 = t90
-									t92 := int64(load64(mem, uint64(uint32(v3))+392))
-									t93 := v7
-									v16 = t92
-									t94 := int64(load32(mem, uint32(v17+i32(16))))
-									v6 = v16 + t94*i64(1000)
-									p95 := v6
-									if uint64(v6) < uint64(v16) {
-										p95 = i64(-1)
-									}
-									v6 = p95
-									v19 = v6 + v19
-									p96 := v19
-									if uint64(v19) < uint64(v6) {
-										p96 = i64(-1)
-									}
-									var p97 int32
-									if uint64(t93) >= uint64(p96) {
-										p97 = 1
-									}
-									mem[uint32(t91)] = byte(t89 | p97)
-									v18 = i32(0)
-									t98 := int64(load32(mem, uint32(v15+i32(16))))
-									t99 := v7
-									v19 = v16 + t98*i64(1000)
-									p100 := v19
-									if uint64(v19) < uint64(v16) {
-										p100 = i64(-1)
-									}
-									if uint64(t99) < uint64(p100) {
-										goto l29
-									}
-									{
-										t101 := int32(mem[uint64(uint32(v2))+16])
-										if t101 != 0 {
-											goto l30
-										}
-										v16 = v23 - v22
-										p102 := v16
-										if uint64(v16) > uint64(v23) {
-											p102 = i64(0)
-										}
-										if uint64(p102) <= uint64(v20*i64(1000)+v25+i64(2000)) {
-											goto l29
-										}
-									}
-								l30:
-									{
-										{
-											t103 := int32(load32(mem, uint64(uint32(v17))+84))
-											v10 = v24 & v11
-											v1 = t103 & v10
-											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t104 := int32(mem[uint32(v17+i32(92))])
-											t105 := v1
-											v8 = t104
-											if uint32(t105) < uint32(v8) {
-												goto l31
-											}
-											t106 := int32(load32(mem, uint32(v17+i32(88))))
-											v13 = t106
-											if v13 == 0 {
-												goto l32
-											}
-											v13 = v13 & v10
-											v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
-											v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-											t107 := int32(mem[uint32(v17+i32(93))])
-											if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t107) {
-												goto l32
-											}
-										}
-									l31:
-										{
-											t108 := int32(load32(mem, uint64(uint32(v2))+96))
-											if t108 == 0 {
-												goto l33
-											}
-											v1 = v0 + i32(136)
-											v8 = i32(0)
-										l36:
-											{
-												{
-													t109 := int32(mem[uint32(v1+i32(-30))])
-													if t109 == 0 {
-														goto l34
-													}
-													t110 := m._is_ours(v2, v8)
-													mem = m.memory
-													if t110 != 0 {
-														goto l34
-													}
-													{
-														t111 := int32(load32(mem, uint32(v1+i32(-4))))
-														v13 = t111
-														t112 := int32(load32(mem, uint32(v2)))
-														t113 := v13
-														v12 = t112
-														t114 := int32(load32(mem, uint32(v12+i32(116))))
-														if t113 == t114 {
-															t116 := v1
-															t117 := v12 + i32(120)
-															p115 := i32(256)
-															if uint32(v13) < uint32(i32(256)) {
-																p115 = v13
-															}
-															t118 := m._memcmp(t116, t117, p115)
-															mem = m.memory
-															if t118 == 0 {
-																goto l34
-															}
-															v18 = i32(0)
-															goto l29
-														}
-														v18 = i32(0)
-														goto l29
-													}
-												}
-											l34:
-												v1 = v1 + i32(288)
-												v8 = v8 + i32(1)
-												t119 := int32(load32(mem, uint64(uint32(v2))+96))
-												if uint32(v8) < uint32(t119) {
-													goto l36
-												}
-											}
-											t120 := int32(load32(mem, uint64(uint32(v2))+36))
-											v17 = t120
-											t121 := int32(load32(mem, uint64(uint32(v17))+84))
-											v1 = t121 & v10
-											v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-											v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-											v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-											t122 := int32(mem[uint32(v17+i32(92))])
-											v8 = t122
-										}
-									l33:
-										if uint32(v1) >= uint32(v8) {
-											goto l32
-										}
-										t123 := int32(load32(mem, uint32(v17+i32(88))))
-										v1 = t123
-										if v1 == 0 {
-											goto l29
-										}
-										v1 = v1 & v10
-										v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
-										v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-										t124 := int32(mem[uint32(v17+i32(93))])
-										if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) < uint32(t124) {
-											goto l29
-										}
-									}
-								l32:
-									v18 = i32(2)
-									goto l29
-								}
-							l2:
-								t125 := int32(load32(mem, uint64(uint32(v3))+32))
-								v14 = t125
-								v21 = v3 + i32(90)
-								t126 := int32(mem[uint32(v21)])
-								if t126 == 0 {
-									goto l19
-								}
-							}
-						l20:
-							{
-								t127 := int32(load32(mem, uint32(v3+i32(376))))
-								t128 := m._rlk_holder_witnesses(v9)
-								mem = m.memory
-								if t127&t128 != 0 {
-									goto l37
-								}
-								t129 := m._rlk_holder_may_hold(v9, i32(0))
-								mem = m.memory
-								if t129 == 0 {
-									goto l37
-								}
-								t130 := m._has_lasting_candidate(v2)
-								mem = m.memory
-								v1 = t130
-								store32(mem, uint32(v3+i32(380)), uint32(i32(0)))
-								v8 = v3 + i32(401)
-								t131 := int32(mem[uint32(v8)])
-								mem[uint32(v8)] = byte(v1 | t131)
-								v26 = v14 + i32(168)
-								t132 := int32(mem[uint32(v26)])
-								var p133 int32
-								if t132 != i32(0) {
-									p133 = 1
-								}
-								v24 = p133
-								v15 = i32(1)
-								goto l38
-							}
-						l37:
-							v18 = i32(3)
-							t134 := int32(mem[uint32(v3+i32(400))])
-							if t134 != 0 {
-								goto l29
-							}
-							t135 := int64(load64(mem, uint64(uint32(v2))+8))
-							v16 = t135
-							t136 := int64(load64(mem, uint32(v3+i32(384))))
-							v19 = v16 - t136
-							p137 := v19
-							if uint64(v19) > uint64(v16) {
-								p137 = i64(0)
-							}
-							t138 := int32(load32(mem, uint32(v2)))
-							t139 := int32(load32(mem, uint64(uint32(t138))+32))
-							t140 := int64(load32(mem, uint32(t139+i32(84))))
-							if uint64(p137) >= uint64(int64(uint64(t140*i64(1000))>>1)) {
-								goto l29
-							}
-							t141 := int32(mem[uint32(v3+i32(401))])
-							if t141 == 0 {
-								goto l19
-							}
-							t142 := m._has_lasting_candidate(v2)
-							mem = m.memory
-							if t142 != 0 {
-								goto l19
-							}
-						}
-					l29:
-						v26 = v14 + i32(168)
-						t143 := int32(mem[uint32(v26)])
-						var p144 int32
-						if t143 != i32(0) {
-							p144 = 1
-						}
-						v24 = p144
-						goto l39
+					t11 := int32(load32(mem, uint64(uint32(v2))+96))
+					if t11 != 0 {
+						goto l2
 					}
-				l19:
-					t145 := m._seek_rival(v3, v2)
-					mem = m.memory
-					v18 = t145
-					v26 = v14 + i32(168)
-					t146 := int32(mem[uint32(v26)])
-					var p147 int32
-					if t146 != i32(0) {
-						p147 = 1
-					}
-					v24 = p147
 					v15 = i32(1)
-					if v18 != i32(1) {
-						goto l39
+					v1 = i32(0)
+					goto l3
+				}
+			l2:
+				v1 = v0 + i32(136)
+				v16 = i32(0)
+			l7:
+				{
+					{
+						t12 := int32(mem[uint32(v1+i32(-30))])
+						if t12 == 0 {
+							goto l4
+						}
+						t13 := int64(load64(mem, uint32(v1+i32(-16))))
+						if t13 < i64(0) {
+							goto l4
+						}
+						{
+							t14 := int32(load32(mem, uint32(v1+i32(-4))))
+							if t14 != i32(14) {
+								goto l5
+							}
+							t15 := m._memcmp(v1, i32(50483), i32(14))
+							mem = m.memory
+							if t15 == 0 {
+								goto l4
+							}
+						}
+					l5:
+						t16 := m._is_ours(v2, v16)
+						mem = m.memory
+						if t16 != 0 {
+							goto l4
+						}
+						t17 := m._rlk_holder_nodes(v10, v16)
+						mem = m.memory
+						t18 := m._rlk_holder_unknown(v10)
+						mem = m.memory
+						t19 := m._is_quorum(v2, v1+i32(-32), t17&(t18^i32(-1)))
+						mem = m.memory
+						if t19 != 0 {
+							goto l6
+						}
+					}
+				l4:
+					v1 = v1 + i32(288)
+					v15 = i32(1)
+					v16 = v16 + i32(1)
+					t20 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v16) < uint32(t20) {
+						goto l7
 					}
 				}
-			l38:
-				v18 = i32(1)
-				v11 = i32(1)
-				goto l40
-			l39:
-				v15 = i32(0)
-				t148 := int32(mem[uint32(v21)])
-				var p149 int32
-				if t148 != i32(0) {
-					p149 = 1
+				v1 = i32(0)
+				goto l3
+			l6:
+				v14 = i32(32)
+				v1 = i32(0)
+				v15 = i32(1)
+				if v16 == i32(32) {
+					goto l3
 				}
-				v11 = p149
+				t21 := m._rlk_holder_nodes(v10, v16)
+				mem = m.memory
+				t22 := m._rlk_holder_unknown(v10)
+				mem = m.memory
+				v1 = t21 & (t22 ^ i32(-1))
+				v15 = i32(0)
+				v14 = v16
 			}
-		l40:
-			t150 := int32(load32(mem, uint64(uint32(v2))+36))
-			v17 = t150
-			t151 := m._rlk_holder_witnesses(v9)
+		l3:
+			store32(mem, uint64(uint32(v3))+384, uint32(v1))
+			t23 := m._rlk_holder_may_hold(v10, v1^i32(-1))
 			mem = m.memory
-			v9 = t151
+			mem[uint64(uint32(v3))+388] = byte(t23 ^ i32(1))
+			if v15 != 0 {
+				goto l8
+			}
+			v1 = v3 + i32(96)
 			{
-				t152 := int32(load32(mem, uint64(uint32(v2))+96))
-				v8 = t152
-				if v8 != 0 {
-					goto l41
+				{
+					t24 := int32(mem[uint32(v3+i32(98))])
+					if t24 == 0 {
+						goto l9
+					}
+					v15 = v2 + v14*i32(288)
+					t25 := int32(load32(mem, uint32(v15+i32(156))))
+					v16 = t25
+					t26 := int32(load32(mem, uint32(v3+i32(124))))
+					if v16 != t26 {
+						goto l9
+					}
+					t28 := v15 + i32(160)
+					t29 := v3 + i32(128)
+					p27 := i32(256)
+					if uint32(v16) < uint32(i32(256)) {
+						p27 = v16
+					}
+					t30 := m._memcmp(t28, t29, p27)
+					mem = m.memory
+					if t30 == 0 {
+						goto l10
+					}
+				}
+			l9:
+				memory_copy(mem, uint32(v1), uint32(v2+v14*i32(288)+i32(128)), uint32(i32(288)))
+				t31 := int32(load32(mem, uint64(uint32(v2))+36))
+				t32 := v3
+				v1 = t31
+				t33 := int32(load32(mem, uint64(uint32(v1))+4))
+				t34 := int32(load32(mem, uint32(v1)))
+				t35 := int32(load32(mem, uint32(t34)))
+				t36 := m.t0[uint(t35)].(func(int32) int64)(t33)
+				mem = m.memory
+				store64(mem, uint64(uint32(t32))+392, uint64(t36))
+				v13 = i32(0)
+				if v11&i32(255) == 0 {
+					goto l8
+				}
+				t37 := int32(mem[uint64(uint32(v3))+388])
+				v13 = t37
+				goto l8
+			}
+		l10:
+			{
+				v5 = v6 - v5
+				p38 := v5
+				if uint64(v5) > uint64(v6) {
+					p38 = i64(0)
+				}
+				v6 = p38
+				t39 := int64(load32(mem, uint32(v7+i32(16))))
+				if uint64(v6) < uint64(t39*i64(1000)) {
+					goto l11
+				}
+				{
+					t40 := int32(mem[uint64(uint32(v2))+20])
+					if t40 != 0 {
+						goto l12
+					}
+					if uint64(v6) <= uint64(v8*i64(1000)+v9+i64(2000)) {
+						goto l11
+					}
+				}
+			l12:
+				v13 = i32(2)
+				t41 := int32(load32(mem, uint64(uint32(v3))+384))
+				t42 := m._is_quorum(v2, v1, t41&v12)
+				mem = m.memory
+				if t42 != 0 {
+					goto l8
+				}
+			}
+		l11:
+			v13 = i32(0)
+		l8:
+			{
+				t43 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t43 != 0 {
+					goto l13
 				}
 				v12 = i32(0)
-				goto l42
+				goto l14
 			}
-		l41:
-			v27 = v8 & i32(1)
-			if v8 != i32(1) {
-				goto l43
-			}
-			v8 = i32(0)
+		l13:
+			v1 = v0 + i32(136)
 			v12 = i32(0)
-			goto l44
-		l43:
-			v1 = v0 + i32(396)
-			v10 = v8 & i32(-2)
-			v8 = i32(0)
-			v12 = i32(0)
-		l48:
-			v13 = i32(0)
-			{
-				t153 := int32(mem[uint32(v1+i32(-288))])
-				if t153 == 0 {
-					goto l45
-				}
-				t154 := int32(mem[uint32(v1+i32(-283))])
-				v13 = t154
-			}
-		l45:
-			v13 = i32_shl(v13, v8) | v12
+			v16 = i32(0)
+		l17:
 			{
 				{
-					t155 := int32(mem[uint32(v1)])
-					if t155 != 0 {
-						goto l46
+					t44 := int32(mem[uint32(v1+i32(-30))])
+					if t44 == 0 {
+						goto l15
 					}
-					v12 = i32(0)
-					goto l47
+					t45 := int64(load64(mem, uint32(v1+i32(-16))))
+					if t45 < i64(0) {
+						goto l15
+					}
+					{
+						t46 := int32(load32(mem, uint32(v1+i32(-4))))
+						if t46 != i32(14) {
+							goto l16
+						}
+						t47 := m._memcmp(v1, i32(50483), i32(14))
+						mem = m.memory
+						if t47 == 0 {
+							goto l15
+						}
+					}
+				l16:
+					t48 := m._is_ours(v2, v16)
+					mem = m.memory
+					if t48 != 0 {
+						goto l15
+					}
+					t49 := m._rlk_holder_nodes(v10, v16)
+					mem = m.memory
+					v15 = t49
+					if v15 == 0 {
+						goto l15
+					}
+					t50 := m._rlk_holder_may_hold(v10, v15)
+					mem = m.memory
+					p51 := i32(0)
+					if t50 != 0 {
+						p51 = v15
+					}
+					v12 = p51 | v12
 				}
-			l46:
-				t156 := int32(mem[uint32(v1+i32(5))])
-				v12 = t156
+			l15:
+				v1 = v1 + i32(288)
+				v16 = v16 + i32(1)
+				t52 := int32(load32(mem, uint64(uint32(v2))+96))
+				if uint32(v16) < uint32(t52) {
+					goto l17
+				}
 			}
-		l47:
-			v1 = v1 + i32(576)
-			v12 = i32_shl(v12, v8+i32(1)) | v13
-			v8 = v8 + i32(2)
-			if v8 != v10 {
-				goto l48
-			}
-		l44:
-			if v27 == 0 {
-				goto l42
-			}
+		l14:
+			t53 := int32(load32(mem, uint64(uint32(v2))+36))
+			v1 = t53
+			t54 := int64(load32(mem, uint32(v1+i32(20))))
+			v5 = t54
+			t55 := int64(load32(mem, uint32(v1+i32(16))))
+			v8 = t55
 			{
 				{
-					v1 = v2 + v8*i32(288)
-					t157 := int32(mem[uint32(v1+i32(132))])
-					if t157 != 0 {
-						goto l49
+					t56 := int32(load32(mem, uint64(uint32(v3))+56))
+					if t56 == 0 {
+						goto l18
 					}
-					v1 = i32(0)
-					goto l50
+					{
+						t57 := int64(load64(mem, uint64(uint32(v2))+8))
+						v6 = t57
+						t58 := int64(load64(mem, uint64(uint32(v3))+64))
+						v9 = v6 - t58
+						p59 := v9
+						if uint64(v9) > uint64(v6) {
+							p59 = i64(0)
+						}
+						t60 := int32(load32(mem, uint64(uint32(v3))+32))
+						t61 := int64(load32(mem, uint32(t60+i32(84))))
+						if uint64(p59) < uint64(int64(uint64(t61*i64(1000))>>1)) {
+							goto l19
+						}
+						mem[uint64(uint32(v3))+80] = byte(i32(1))
+					}
+				l19:
+					if v13 != i32(1) {
+						goto l20
+					}
 				}
-			l49:
-				t158 := int32(mem[uint32(v1+i32(137))])
-				v1 = t158
+			l18:
+				t62 := int64(load64(mem, uint64(uint32(v2))+80))
+				store64(mem, uint64(uint32(v3))+64, uint64(t62))
+				t63 := int32(load32(mem, uint64(uint32(v1))+4))
+				t64 := int32(load32(mem, uint32(v1)))
+				t65 := int32(load32(mem, uint32(t64)))
+				t66 := m.t0[uint(t65)].(func(int32) int64)(t63)
+				mem = m.memory
+				store64(mem, uint64(uint32(v3))+72, uint64(t66))
+				v6 = i64(2000)
+				{
+					if v12 != 0 {
+						goto l21
+					}
+					t67 := int64(load64(mem, uint64(uint32(v3))+48))
+					v6 = t67
+				}
+			l21:
+				store64(mem, uint64(uint32(v3))+48, uint64(v6))
 			}
-		l50:
-			v12 = i32_shl(v1, v8) | v12
-		l42:
+		l20:
+			{
+				if v12 == 0 {
+					goto l22
+				}
+				t68 := int64(load64(mem, uint64(uint32(v2))+80))
+				v6 = t68
+				t69 := int64(load64(mem, uint64(uint32(v3))+72))
+				v9 = v6 - t69
+				p70 := v9
+				if uint64(v9) > uint64(v6) {
+					p70 = i64(0)
+				}
+				if uint64(p70) < uint64((v8+v5)*i64(1000)) {
+					goto l22
+				}
+				mem[uint64(uint32(v3))+80] = byte(i32(1))
+			}
+		l22:
+			t71 := int32(load32(mem, uint64(uint32(v3))+56))
+			t72 := int32(load32(mem, uint64(uint32(v2))+16))
+			store32(mem, uint64(uint32(v3))+56, uint32(t71|t72))
+			t73 := m._rlk_holder_witnesses(v10)
+			mem = m.memory
+			v17 = t73
+			v7 = i32(0)
+			v11 = i32(-1)
+			{
+				t74 := m._rlk_holder_may_hold(v10, i32(0))
+				mem = m.memory
+				if t74 == 0 {
+					goto l23
+				}
+				{
+					t75 := int32(load32(mem, uint64(uint32(v2))+96))
+					v14 = t75
+					if v14 != 0 {
+						goto l24
+					}
+					v11 = v17
+					goto l23
+				}
+			l24:
+				v1 = v0 + i32(112)
+				v15 = i32(0)
+				v16 = i32(1536)
+				v11 = v17
+			l26:
+				{
+					{
+						t76 := int32(mem[uint32(v1)])
+						if t76 == 0 {
+							goto l25
+						}
+						t77 := int32(load32(mem, uint64(uint32(v2))+36))
+						t78 := int32(load32(mem, uint64(uint32(t77))+60))
+						t79 := int64(load64(mem, uint32(t78+v16)))
+						t80 := int32(load32(mem, uint64(uint32(v3))+32))
+						t81 := int64(load64(mem, uint64(uint32(t80))+192))
+						if uint64(t79) < uint64(t81) {
+							goto l25
+						}
+						v11 = v11 & i32_rotl(i32(-2), v15)
+					}
+				l25:
+					v1 = v1 + i32(288)
+					v16 = v16 + i32(1760)
+					t82 := v14
+					v15 = v15 + i32(1)
+					if t82 != v15 {
+						goto l26
+					}
+				}
+			}
+		l23:
+			t83 := int32(load32(mem, uint64(uint32(v3))+56))
+			t84 := v3
+			v11 = t83&(v11^i32(-1)) | v12
+			store32(mem, uint64(uint32(t84))+56, uint32(v11))
+			var p85 int32
+			if v11 != i32(0) {
+				p85 = 1
+			}
+			v17 = p85
+			var p86 int32
+			if v12 == 0 {
+				p86 = 1
+			}
+			v18 = p86
+			t87 := int32(load32(mem, uint64(uint32(v2))+36))
+			v14 = t87
+			t88 := m._rlk_holder_witnesses(v10)
+			mem = m.memory
+			v12 = t88
+			{
+				t89 := int32(load32(mem, uint64(uint32(v2))+96))
+				v16 = t89
+				if v16 == 0 {
+					goto l27
+				}
+				v19 = v16 & i32(1)
+				if v16 != i32(1) {
+					goto l28
+				}
+				v16 = i32(0)
+				v7 = i32(0)
+				goto l29
+			l28:
+				v1 = v0 + i32(396)
+				v10 = v16 & i32(-2)
+				v16 = i32(0)
+				v7 = i32(0)
+			l33:
+				v15 = i32(0)
+				{
+					t90 := int32(mem[uint32(v1+i32(-288))])
+					if t90 == 0 {
+						goto l30
+					}
+					t91 := int32(mem[uint32(v1+i32(-283))])
+					v15 = t91
+				}
+			l30:
+				v15 = i32_shl(v15, v16) | v7
+				{
+					{
+						t92 := int32(mem[uint32(v1)])
+						if t92 != 0 {
+							goto l31
+						}
+						v7 = i32(0)
+						goto l32
+					}
+				l31:
+					t93 := int32(mem[uint32(v1+i32(5))])
+					v7 = t93
+				}
+			l32:
+				v1 = v1 + i32(576)
+				v7 = i32_shl(v7, v16+i32(1)) | v15
+				v16 = v16 + i32(2)
+				if v16 != v10 {
+					goto l33
+				}
+			l29:
+				if v19 == 0 {
+					goto l27
+				}
+				{
+					{
+						v1 = v2 + v16*i32(288)
+						t94 := int32(mem[uint32(v1+i32(132))])
+						if t94 != 0 {
+							goto l34
+						}
+						v1 = i32(0)
+						goto l35
+					}
+				l34:
+					t95 := int32(mem[uint32(v1+i32(137))])
+					v1 = t95
+				}
+			l35:
+				v7 = i32_shl(v1, v16) | v7
+			}
+		l27:
+			v16 = v18 & v17
 			{
 				{
 					{
-						t159 := int32(load32(mem, uint64(uint32(v17))+84))
-						v8 = t159
-						v1 = v8 & v9
+						t96 := int32(load32(mem, uint64(uint32(v14))+84))
+						v15 = t96
+						v1 = v15 & v12
 						v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 						v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-						t160 := int32(mem[uint32(v17+i32(92))])
-						t161 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
-						v1 = t160
-						if uint32(t161) < uint32(v1) {
-							goto l51
+						t97 := int32(mem[uint32(v14+i32(92))])
+						t98 := int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009)) >> 24)
+						v1 = t97
+						if uint32(t98) < uint32(v1) {
+							goto l36
 						}
-						t162 := int32(load32(mem, uint32(v17+i32(88))))
-						v13 = t162
-						if v13 == 0 {
-							goto l52
+						t99 := int32(load32(mem, uint32(v14+i32(88))))
+						v10 = t99
+						if v10 == 0 {
+							goto l37
 						}
-						v13 = v13 & v9
-						v13 = v13 - int32(uint32(v13)>>1)&i32(0x55555555)
-						v13 = int32(uint32(v13)>>2)&i32(0x33333333) + v13&i32(0x33333333)
-						t163 := int32(mem[uint32(v17+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v13)>>4)+v13)&i32(252645135)*i32(16843009))>>24)) >= uint32(t163) {
-							goto l52
+						v10 = v10 & v12
+						v10 = v10 - int32(uint32(v10)>>1)&i32(0x55555555)
+						v10 = int32(uint32(v10)>>2)&i32(0x33333333) + v10&i32(0x33333333)
+						t100 := int32(mem[uint32(v14+i32(93))])
+						if uint32(int32(uint32((int32(uint32(v10)>>4)+v10)&i32(252645135)*i32(16843009))>>24)) >= uint32(t100) {
+							goto l37
 						}
 					}
-				l51:
-					t164 := v8
-					v13 = v12 | v9
-					v8 = t164 & v13
-					v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
-					v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
-					if uint32(int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
-						goto l52
+				l36:
+					t101 := v15
+					v7 = v7 | v12
+					v15 = t101 & v7
+					v15 = v15 - int32(uint32(v15)>>1)&i32(0x55555555)
+					v15 = int32(uint32(v15)>>2)&i32(0x33333333) + v15&i32(0x33333333)
+					if uint32(int32(uint32((int32(uint32(v15)>>4)+v15)&i32(252645135)*i32(16843009))>>24)) < uint32(v1) {
+						goto l37
 					}
-					t165 := int32(load32(mem, uint32(v17+i32(88))))
-					v1 = t165
+					t102 := int32(load32(mem, uint32(v14+i32(88))))
+					v1 = t102
 					if v1 == 0 {
-						goto l53
+						goto l38
 					}
-					v1 = v1 & v13
+					v1 = v1 & v7
 					v1 = v1 - int32(uint32(v1)>>1)&i32(0x55555555)
 					v1 = int32(uint32(v1)>>2)&i32(0x33333333) + v1&i32(0x33333333)
-					t166 := int32(mem[uint32(v17+i32(93))])
-					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t166) {
-						goto l53
+					t103 := int32(mem[uint32(v14+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24)) >= uint32(t103) {
+						goto l38
 					}
 				}
-			l52:
-				v16 = i64(-1)
-				goto l54
-			l53:
-				t167 := int64(load64(mem, uint64(uint32(v3))+80))
-				v16 = t167
-				if v16 != i64(-1) {
-					goto l55
+			l37:
+				v6 = i64(-1)
+				goto l39
+			l38:
+				t104 := int64(load64(mem, uint64(uint32(v3))+88))
+				v6 = t104
+				if v6 != i64(-1) {
+					goto l40
 				}
-				t168 := int64(load64(mem, uint32(v5)))
-				v16 = t168
+				t105 := int64(load64(mem, uint64(uint32(v2))+80))
+				v6 = t105
 			}
-		l54:
-			store64(mem, uint64(uint32(v3))+80, uint64(v16))
-		l55:
+		l39:
+			store64(mem, uint64(uint32(v3))+88, uint64(v6))
+		l40:
+			t106 := int32(mem[uint64(uint32(v3))+80])
+			var p107 int32
+			if t106 != i32(0) {
+				p107 = 1
+			}
+			var p108 int32
+			if v11 == 0 {
+				p108 = 1
+			}
+			v15 = p107 & p108
 			v1 = i32(1)
 			{
-				t169 := int64(load64(mem, uint32(v5)))
-				t170 := v15
-				v19 = t169
-				v16 = v19 - v16
-				p171 := v16
-				if uint64(v16) > uint64(v19) {
-					p171 = i64(0)
+				t109 := int64(load64(mem, uint64(uint32(v2))+80))
+				v5 = t109
+				v6 = v5 - v6
+				p110 := v6
+				if uint64(v6) > uint64(v5) {
+					p110 = i64(0)
 				}
-				t172 := int64(load32(mem, uint32(v17+i32(16))))
-				var p173 int32
-				if uint64(p171) >= uint64(t172*i64(1000)) {
-					p173 = 1
+				t111 := int64(load32(mem, uint32(v14+i32(16))))
+				var p112 int32
+				if uint64(p110) >= uint64(t111*i64(1000)) {
+					p112 = 1
 				}
-				v8 = p173 & v11
-				if t170|v8 != 0 {
-					goto l56
+				var p113 int32
+				if v11 != i32(0) {
+					p113 = 1
 				}
-				t174 := v24
-				var p175 int32
-				if v18 != i32(3) {
-					p175 = 1
+				v10 = p112 & p113
+				if v10|v16 != 0 {
+					goto l41
 				}
-				v1 = t174 & p175
+				t114 := int32(mem[uint32(v4+i32(168))])
+				var p115 int32
+				if t114 != i32(0) {
+					p115 = 1
+				}
+				v1 = p115 & (v15 ^ i32(1))
 			}
-		l56:
+		l41:
 			{
+				t116 := int32(load32(mem, uint64(uint32(v3))+32))
+				v7 = t116
+				t117 := int32(mem[uint64(uint32(v7))+228])
+				if t117 != i32(3) {
+					goto l42
+				}
+				t118 := int32(mem[uint32(v7+i32(170))])
+				if t118 != i32(251) {
+					goto l42
+				}
+				t119 := int32(load32(mem, uint64(uint32(v7))+216))
+				v7 = t119
+				t120 := int32(load32(mem, uint64(uint32(v7))+84))
+				t121 := int32(load32(mem, uint64(uint32(v3))+384))
+				v12 = t121
+				v14 = t120 & v12
+				v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
+				v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
+				t122 := int32(mem[uint32(v7+i32(92))])
+				if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t122) {
+					goto l42
+				}
 				{
-					if v18 == i32(3) {
-						goto l57
+					t123 := int32(load32(mem, uint32(v7+i32(88))))
+					v14 = t123
+					if v14 == 0 {
+						goto l43
 					}
-					{
-						t176 := int32(load32(mem, uint64(uint32(v3))+32))
-						v13 = t176
-						t177 := int32(mem[uint64(uint32(v13))+228])
-						if t177 != i32(3) {
-							goto l58
-						}
-						t178 := int32(mem[uint32(v13+i32(169))])
-						if t178 != i32(251) {
-							goto l58
-						}
-						t179 := int32(mem[uint32(v21)])
-						if t179 == 0 {
-							goto l58
-						}
-						t180 := int32(load32(mem, uint64(uint32(v13))+216))
-						v13 = t180
-						t181 := int32(load32(mem, uint64(uint32(v13))+84))
-						t182 := int32(load32(mem, uint32(v3+i32(380))))
-						v10 = t182
-						v12 = t181 & v10
-						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-						t183 := int32(mem[uint32(v13+i32(92))])
-						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) < uint32(t183) {
-							goto l58
-						}
-						t184 := int32(load32(mem, uint32(v13+i32(88))))
-						v12 = t184
-						if v12 == 0 {
-							goto l59
-						}
-						v12 = v12 & v10
-						v12 = v12 - int32(uint32(v12)>>1)&i32(0x55555555)
-						v12 = int32(uint32(v12)>>2)&i32(0x33333333) + v12&i32(0x33333333)
-						t185 := int32(mem[uint32(v13+i32(93))])
-						if uint32(int32(uint32((int32(uint32(v12)>>4)+v12)&i32(252645135)*i32(16843009))>>24)) >= uint32(t185) {
-							goto l59
-						}
-					}
-				l58:
-					if v18 == i32(2) {
-						m._rlk_lock_end(v14, i32(-4))
-						mem = m.memory
-						if v1 == 0 {
-							goto l63
-						}
-						goto l62
-					}
-					goto l61
-				l59:
-					m._rlk_votes_note_why(v14, i32(-4))
-					mem = m.memory
-					v1 = i32(1)
-					if v18 != i32(2) {
-						goto l61
-					}
-					m._rlk_lock_end(v14, i32(-4))
-					mem = m.memory
-					goto l62
-				l61:
-					if v8 == 0 {
-						goto l64
-					}
-				l57:
-					mem[uint64(uint32(v14))+180] = byte(i32(252))
-					m._rlk_lock_end(v14, i32(-5))
-					mem = m.memory
-					if v1 != 0 {
-						goto l62
-					}
-					goto l63
-				l64:
-					t187 := v4
-					p186 := v5
-					if v24 != 0 {
-						p186 = v4
-					}
-					t188 := int64(load64(mem, uint32(p186)))
-					store64(mem, uint32(t187), uint64(t188))
-					v8 = i32(0)
-					{
-						if v15 == 0 {
-							goto l65
-						}
-						t189 := int32(load32(mem, uint64(uint32(v3))+64))
-						v8 = t189
-					}
-				l65:
-					store32(mem, uint64(uint32(v3))+64, uint32(v8))
-					mem[uint32(v26)] = byte(v15)
-					m._rlk_lock_hold_back(v14, v11)
-					mem = m.memory
-					if v1 == 0 {
-						goto l63
+					v14 = v14 & v12
+					v14 = v14 - int32(uint32(v14)>>1)&i32(0x55555555)
+					v14 = int32(uint32(v14)>>2)&i32(0x33333333) + v14&i32(0x33333333)
+					t124 := int32(mem[uint32(v7+i32(93))])
+					if uint32(int32(uint32((int32(uint32(v14)>>4)+v14)&i32(252645135)*i32(16843009))>>24)) < uint32(t124) {
+						goto l42
 					}
 				}
-			l62:
-				t190 := int32(mem[uint64(uint32(v14))+228])
-				if t190 == i32(2) {
-					goto l63
-				}
-				m._rlk_votes_clear(v14)
+			l43:
+				m._rlk_votes_note_why(v4, i32(-4))
 				mem = m.memory
-				t191 := int32(load32(mem, uint64(uint32(v2))+96))
-				if t191 == 0 {
-					goto l63
+				v1 = i32(1)
+			}
+		l42:
+			{
+				if v13 != i32(2) {
+					goto l44
 				}
-				v8 = v14 + i32(288)
-				v1 = v0 + i32(120)
-				v13 = i32(0)
-			l67:
+				m._rlk_lock_end(v4, i32(-4))
+				mem = m.memory
+				goto l45
+			l44:
+				if v15|v10 != i32(1) {
+					goto l46
+				}
+				mem[uint64(uint32(v4))+180] = byte(i32(252))
+				m._rlk_lock_end(v4, i32(-5))
+				mem = m.memory
+				goto l45
+			l46:
 				{
-					t192 := int32(load32(mem, uint32(v1+i32(-4))))
-					store32(mem, uint32(v8+i32(4)), uint32(t192))
+					t125 := int32(mem[uint32(v4+i32(169))])
+					if t125 == 0 {
+						goto l47
+					}
+					if v11 != 0 {
+						goto l47
+					}
+					m._rlk_lock_end(v4, i32(-6))
+					mem = m.memory
+					goto l45
+				}
+			l47:
+				v15 = v3 + i32(98)
+				t126 := int32(mem[uint32(v15)])
+				t127 := v15
+				var p128 int32
+				if v11 != i32(0) {
+					p128 = 1
+				}
+				v15 = p128
+				mem[uint32(t127)] = byte(t126 & v15)
+				mem[uint32(v4+i32(168))] = byte(v16)
+				m._rlk_lock_hold_back(v4, v15)
+				mem = m.memory
+			}
+		l45:
+			{
+				if v1 == 0 {
+					goto l48
+				}
+				t129 := int32(mem[uint64(uint32(v4))+228])
+				if t129 == i32(2) {
+					goto l48
+				}
+				m._rlk_votes_clear(v4)
+				mem = m.memory
+				t130 := int32(load32(mem, uint64(uint32(v2))+96))
+				if t130 == 0 {
+					goto l48
+				}
+				v16 = v4 + i32(288)
+				v1 = v0 + i32(120)
+				v15 = i32(0)
+			l50:
+				{
+					t131 := int32(load32(mem, uint32(v1+i32(-4))))
+					store32(mem, uint32(v16+i32(4)), uint32(t131))
 					{
-						t193 := int32(mem[uint32(v1+i32(-14))])
-						if t193 == 0 {
-							goto l66
+						t132 := int32(mem[uint32(v1+i32(-14))])
+						if t132 == 0 {
+							goto l49
 						}
-						mem[uint32(v8)] = byte(i32(2))
-						t194 := int64(load64(mem, uint32(v1)))
-						m._rlk_votes_note_remaining(v14, v13, t194)
+						mem[uint32(v16)] = byte(i32(2))
+						t133 := int64(load64(mem, uint32(v1)))
+						m._rlk_votes_note_remaining(v4, v15, t133)
 						mem = m.memory
 					}
-				l66:
-					t195 := int32(mem[uint32(v1+i32(-12))])
-					t197 := v14
-					t198 := v13
-					p196 := i32(0)
-					if t195 != 0 {
-						p196 = i32(6)
+				l49:
+					t134 := int32(mem[uint32(v1+i32(-12))])
+					t136 := v4
+					t137 := v15
+					p135 := i32(0)
+					if t134 != 0 {
+						p135 = i32(6)
 					}
-					m._rlk_votes_explain_node(t197, t198, p196)
+					m._rlk_votes_explain_node(t136, t137, p135)
 					mem = m.memory
-					v8 = v8 + i32(16)
+					v16 = v16 + i32(16)
 					v1 = v1 + i32(288)
-					v13 = v13 + i32(1)
-					t199 := int32(load32(mem, uint64(uint32(v2))+96))
-					if uint32(v13) < uint32(t199) {
-						goto l67
+					v15 = v15 + i32(1)
+					t138 := int32(load32(mem, uint64(uint32(v2))+96))
+					if uint32(v15) < uint32(t138) {
+						goto l50
 					}
 				}
 			}
-		l63:
-			t200 := int32(load32(mem, uint64(uint32(v3))+32))
-			t201 := int32(load32(mem, uint64(uint32(t200))+216))
-			v1 = t201
-			t202 := int32(load32(mem, uint64(uint32(v1))+4))
-			t203 := int32(load32(mem, uint32(v1)))
-			t204 := int32(load32(mem, uint32(t203)))
-			t205 := m.t0[uint(t204)].(func(int32) int64)(t202)
+		l48:
+			t139 := int32(load32(mem, uint64(uint32(v3))+32))
+			t140 := int32(load32(mem, uint64(uint32(t139))+216))
+			v1 = t140
+			t141 := int32(load32(mem, uint64(uint32(v1))+4))
+			t142 := int32(load32(mem, uint32(v1)))
+			t143 := int32(load32(mem, uint32(t142)))
+			t144 := m.t0[uint(t143)].(func(int32) int64)(t141)
 			mem = m.memory
-			v16 = t205
-			t206 := int64(load64(mem, uint64(uint32(v3))+56))
-			t207 := v3
-			v19 = t206
-			v20 = v19 << 1
-			p208 := i64(500000)
-			if uint64(v20) < uint64(i64(500000)) {
-				p208 = v20
+			v6 = t144
+			t145 := int64(load64(mem, uint64(uint32(v3))+48))
+			t146 := v3
+			v5 = t145
+			v8 = v5 << 1
+			p147 := i64(500000)
+			if uint64(v8) < uint64(i64(500000)) {
+				p147 = v8
 			}
-			store64(mem, uint64(uint32(t207))+56, uint64(p208))
-			t209 := int64(load64(mem, uint32(v3+i32(392))))
-			t210 := v1 + i32(96)
-			t211 := v3
-			v20 = t209
-			t212 := int64(load32(mem, uint32(v1+i32(16))))
-			v7 = v20 + t212*i64(1000)
-			p213 := v7
-			if uint64(v7) < uint64(v20) {
-				p213 = i64(-1)
+			store64(mem, uint64(uint32(t146))+48, uint64(p147))
+			t148 := int64(load64(mem, uint64(uint32(v3))+392))
+			t149 := v1 + i32(96)
+			t150 := v3
+			v8 = t148
+			t151 := int64(load32(mem, uint32(v1+i32(16))))
+			v9 = v8 + t151*i64(1000)
+			p152 := v9
+			if uint64(v9) < uint64(v8) {
+				p152 = i64(-1)
 			}
-			v20 = p213
-			t214 := v20
-			v19 = v16 + v19
-			p215 := v19
-			if uint64(v19) < uint64(v16) {
-				p215 = i64(-1)
+			v8 = p152
+			t153 := v8
+			v5 = v6 + v5
+			p154 := v5
+			if uint64(v5) < uint64(v6) {
+				p154 = i64(-1)
 			}
-			v19 = p215
-			p216 := v19
-			if uint64(v20) < uint64(v19) {
-				p216 = t214
+			v5 = p154
+			p155 := v5
+			if uint64(v8) < uint64(v5) {
+				p155 = t153
 			}
-			p217 := v19
-			if uint64(v16) < uint64(v20) {
-				p217 = p216
+			p156 := v5
+			if uint64(v6) < uint64(v8) {
+				p156 = p155
 			}
-			t218 := int32(mem[uint64(uint32(v3))+90])
-			p219 := v19
-			if t218 != 0 {
-				p219 = p217
+			t157 := int32(mem[uint32(v3+i32(98))])
+			p158 := v5
+			if t157 != 0 {
+				p158 = p156
 			}
-			m._rlk_timer_set(t210, t211, p219)
+			m._rlk_timer_set(t149, t150, p158)
 			mem = m.memory
 		}
 	l1:
@@ -56451,113 +56707,101 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			if t9 != 0 {
 				goto l2
 			}
-			t10 := int32(load32(mem, uint64(uint32(v0))+12))
-			v2 = t10
-			{
-				t11 := int32(mem[uint32(v4+i32(90))])
-				if t11 == 0 {
-					goto l3
-				}
-				t12 := int32(mem[uint32(v4+i32(400))])
-				if t12 != 0 {
-					goto l2
-				}
+			t10 := int32(mem[uint64(uint32(v4))+80])
+			if t10 != 0 {
+				goto l2
 			}
-		l3:
-			t13 := m._rlk_holder_witnesses(v0)
+			t11 := int32(load32(mem, uint64(uint32(v0))+12))
+			v2 = t11
+			t12 := m._rlk_holder_witnesses(v0)
 			mem = m.memory
-			v5 = t13
-			t14 := int32(load32(mem, uint64(uint32(v2))+84))
-			v6 = v5 & t14
+			v5 = t12
+			t13 := int32(load32(mem, uint64(uint32(v2))+84))
+			v6 = v5 & t13
 			v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 			v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-			t15 := int32(mem[uint32(v2+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t15) {
+			t14 := int32(mem[uint32(v2+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t14) {
 				goto l2
 			}
 			{
-				t16 := int32(load32(mem, uint32(v2+i32(88))))
-				v6 = t16
+				t15 := int32(load32(mem, uint32(v2+i32(88))))
+				v6 = t15
 				if v6 == 0 {
-					goto l4
+					goto l3
 				}
 				v6 = v6 & v5
 				v6 = v6 - int32(uint32(v6)>>1)&i32(0x55555555)
 				v6 = int32(uint32(v6)>>2)&i32(0x33333333) + v6&i32(0x33333333)
-				t17 := int32(mem[uint32(v2+i32(93))])
-				if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t17) {
+				t16 := int32(mem[uint32(v2+i32(93))])
+				if uint32(int32(uint32((int32(uint32(v6)>>4)+v6)&i32(252645135)*i32(16843009))>>24)) < uint32(t16) {
 					goto l2
 				}
 			}
-		l4:
-			t18 := int32(load32(mem, uint64(uint32(v2))+4))
-			t19 := int32(load32(mem, uint32(v2)))
-			t20 := int32(load32(mem, uint32(t19)))
-			t21 := m.t0[uint(t20)].(func(int32) int64)(t18)
+		l3:
+			t17 := int32(load32(mem, uint64(uint32(v2))+4))
+			t18 := int32(load32(mem, uint32(v2)))
+			t19 := int32(load32(mem, uint32(t18)))
+			t20 := m.t0[uint(t19)].(func(int32) int64)(t17)
 			mem = m.memory
-			t22 := v2 + i32(96)
-			t23 := v4
-			v7 = t21
-			t24 := int32(load32(mem, uint64(uint32(v4))+32))
-			t25 := int64(load32(mem, uint32(t24+i32(84))))
-			v8 = v7 + int64(uint64(t25*i64(1000))>>3)
-			p26 := v8
+			t21 := v2 + i32(96)
+			t22 := v4
+			v7 = t20
+			t23 := int32(load32(mem, uint64(uint32(v4))+32))
+			t24 := int64(load32(mem, uint32(t23+i32(84))))
+			v8 = v7 + int64(uint64(t24*i64(1000))>>3)
+			p25 := v8
 			if uint64(v8) < uint64(v7) {
-				p26 = i64(-1)
+				p25 = i64(-1)
 			}
-			m._rlk_timer_set(t22, t23, p26)
+			m._rlk_timer_set(t21, t22, p25)
 			mem = m.memory
 		}
 	l2:
 		v4 = v3 + v1*i32(288)
-		t27 := int32(mem[uint32(v4+i32(130))])
-		if t27 == 0 {
+		t26 := int32(mem[uint32(v4+i32(130))])
+		if t26 == 0 {
 			return
 		}
-		t28 := int64(load64(mem, uint32(v4+i32(144))))
-		if t28 < i64(0) {
+		t27 := int64(load64(mem, uint32(v4+i32(144))))
+		if t27 < i64(0) {
 			return
 		}
 		{
 			v4 = v3 + v1*i32(288)
-			t29 := int32(load32(mem, uint32(v4+i32(156))))
-			if t29 != i32(14) {
-				goto l5
+			t28 := int32(load32(mem, uint32(v4+i32(156))))
+			if t28 != i32(14) {
+				goto l4
 			}
-			t30 := m._memcmp(v4+i32(160), i32(50425), i32(14))
+			t29 := m._memcmp(v4+i32(160), i32(50483), i32(14))
 			mem = m.memory
-			if t30 == 0 {
+			if t29 == 0 {
 				return
 			}
 		}
-	l5:
-		t31 := m._is_ours(v3, v1)
+	l4:
+		t30 := m._is_ours(v3, v1)
 		mem = m.memory
-		if t31 != 0 {
+		if t30 != 0 {
 			return
 		}
-		t32 := int32(load32(mem, uint64(uint32(v0))+12))
-		v4 = t32
-		v2 = i32(-1)
-		t33 := m._rlk_holder_nodes(v0, v1)
+		t31 := int32(load32(mem, uint64(uint32(v0))+12))
+		v4 = t31
+		t32 := m._rlk_holder_nodes(v0, v1)
 		mem = m.memory
-		t34 := m._rlk_holder_unknown(v0)
+		t33 := m._rlk_holder_unknown(v0)
 		mem = m.memory
-		v1 = t33 & (t34 ^ i32(-1))
-		{
-			t35 := int32(load32(mem, uint32(v3)))
-			v3 = t35
-			t36 := int32(mem[uint32(v3+i32(90))])
-			if t36 == 0 {
-				goto l6
-			}
-			t37 := int32(load32(mem, uint32(v3+i32(380))))
-			v2 = t37
+		t34 := int32(load32(mem, uint32(v3)))
+		t35 := int32(load32(mem, uint32(t34+i32(384))))
+		t36 := t32 & (t33 ^ i32(-1))
+		v3 = t35
+		p37 := i32(-1)
+		if v3 != 0 {
+			p37 = v3
 		}
-	l6:
+		v1 = t36 & p37
 		t38 := int32(load32(mem, uint64(uint32(v4))+84))
-		v1 = v1 & v2
-		v3 = t38 & v1
+		v3 = v1 & t38
 		v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 		v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
 		t39 := int32(mem[uint32(v4+i32(92))])
@@ -56568,7 +56812,7 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 			t40 := int32(load32(mem, uint32(v4+i32(88))))
 			v3 = t40
 			if v3 == 0 {
-				goto l7
+				goto l5
 			}
 			v3 = v3 & v1
 			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
@@ -56578,89 +56822,93 @@ func (m *Module) _on_survey_answer(v0, v1, v2 int32) {
 				return
 			}
 		}
-	l7:
+	l5:
 		m._rlk_survey_settle(v0)
 	}
 }
 func (m *Module) _rlk_taken_begin(v0 int32) {
-	var v1 int32
-	var v2, v3, v4, v5 int64
+	var v1, v2, v3 int32
+	var v4, v5, v6, v7 int64
 	mem := m.memory
-	store64(mem, uint64(uint32(v0))+56, uint64(i64(2000)))
-	store64(mem, uint64(uint32(v0))+408, uint64(i64(0)))
-	store64(mem, uint64(uint32(v0))+80, uint64(i64(-1)))
-	store32(mem, uint64(uint32(v0))+64, uint32(i32(0)))
-	mem[uint32(v0+i32(90))] = byte(i32(0))
+	store64(mem, uint64(uint32(v0))+48, uint64(i64(2000)))
 	t0 := int32(load32(mem, uint64(uint32(v0))+32))
-	t1 := int32(load32(mem, uint64(uint32(t0))+216))
-	t2 := v0
-	v1 = t1
-	t3 := int32(load32(mem, uint64(uint32(v1))+4))
-	t4 := int32(load32(mem, uint32(v1)))
-	t5 := int32(load32(mem, uint32(t4)))
-	t6 := m.t0[uint(t5)].(func(int32) int64)(t3)
-	mem = m.memory
-	store64(mem, uint64(uint32(t2))+48, uint64(t6))
+	v1 = t0
+	memory_zero(mem, uint32(v0+i32(96)), uint32(i32(304)))
+	store64(mem, uint64(uint32(v0))+88, uint64(i64(-1)))
+	mem[uint64(uint32(v0))+80] = byte(i32(0))
+	store32(mem, uint64(uint32(v0))+56, uint32(i32(0)))
+	t1 := int64(load64(mem, uint64(uint32(v1))+104))
+	t2 := v1 + i32(169)
+	var p3 int32
+	if t1 == 0 {
+		p3 = 1
+	}
+	mem[uint32(t2)] = byte(p3)
 	{
-		t7 := int32(load32(mem, uint64(uint32(v0))+32))
-		v1 = t7
-		t8 := int32(mem[uint64(uint32(v1))+228])
-		if t8 == i32(1) {
+		t4 := int32(load32(mem, uint64(uint32(v1))+220))
+		v2 = t4
+		t5 := int32(load32(mem, uint64(uint32(v2))+48))
+		v3 = t5
+		if v3 == 0 {
 			goto l0
 		}
-		t9 := int32(load32(mem, uint64(uint32(v1))+220))
-		store32(mem, uint64(uint32(t9))+28, uint32(i32(0)))
+		if v3 != v1 {
+			goto l1
+		}
 	}
 l0:
-	t10 := int32(load32(mem, uint64(uint32(v1))+216))
-	v1 = t10
-	t11 := int32(load32(mem, uint64(uint32(v1))+4))
-	t12 := int32(load32(mem, uint32(v1)))
-	t13 := int32(load32(mem, uint32(t12)))
-	t14 := m.t0[uint(t13)].(func(int32) int64)(t11)
+	store32(mem, uint64(uint32(v2))+28, uint32(i32(0)))
+l1:
+	t6 := int32(load32(mem, uint64(uint32(v0))+32))
+	t7 := int32(load32(mem, uint64(uint32(t6))+216))
+	v1 = t7
+	t8 := int32(load32(mem, uint64(uint32(v1))+4))
+	t9 := int32(load32(mem, uint32(v1)))
+	t10 := int32(load32(mem, uint32(t9)))
+	t11 := m.t0[uint(t10)].(func(int32) int64)(t8)
 	mem = m.memory
-	v2 = t14
-	t15 := int64(load64(mem, uint64(uint32(v0))+56))
-	t16 := v0
-	v3 = t15
-	v4 = v3 << 1
-	p17 := i64(500000)
-	if uint64(v4) < uint64(i64(500000)) {
-		p17 = v4
+	v4 = t11
+	t12 := int64(load64(mem, uint64(uint32(v0))+48))
+	t13 := v0
+	v5 = t12
+	v6 = v5 << 1
+	p14 := i64(500000)
+	if uint64(v6) < uint64(i64(500000)) {
+		p14 = v6
 	}
-	store64(mem, uint64(uint32(t16))+56, uint64(p17))
-	t18 := int64(load64(mem, uint32(v0+i32(392))))
-	t19 := v1 + i32(96)
-	t20 := v0
-	v4 = t18
-	t21 := int64(load32(mem, uint32(v1+i32(16))))
-	v5 = v4 + t21*i64(1000)
-	p22 := v5
+	store64(mem, uint64(uint32(t13))+48, uint64(p14))
+	t15 := int64(load64(mem, uint32(v0+i32(392))))
+	t16 := v1 + i32(96)
+	t17 := v0
+	v6 = t15
+	t18 := int64(load32(mem, uint32(v1+i32(16))))
+	v7 = v6 + t18*i64(1000)
+	p19 := v7
+	if uint64(v7) < uint64(v6) {
+		p19 = i64(-1)
+	}
+	v6 = p19
+	t20 := v6
+	v5 = v4 + v5
+	p21 := v5
 	if uint64(v5) < uint64(v4) {
-		p22 = i64(-1)
+		p21 = i64(-1)
 	}
-	v4 = p22
-	t23 := v4
-	v3 = v2 + v3
-	p24 := v3
-	if uint64(v3) < uint64(v2) {
-		p24 = i64(-1)
+	v5 = p21
+	p22 := v5
+	if uint64(v6) < uint64(v5) {
+		p22 = t20
 	}
-	v3 = p24
-	p25 := v3
-	if uint64(v4) < uint64(v3) {
-		p25 = t23
+	p23 := v5
+	if uint64(v4) < uint64(v6) {
+		p23 = p22
 	}
-	p26 := v3
-	if uint64(v2) < uint64(v4) {
-		p26 = p25
+	t24 := int32(mem[uint32(v0+i32(98))])
+	p25 := v5
+	if t24 != 0 {
+		p25 = p23
 	}
-	t27 := int32(mem[uint64(uint32(v0))+90])
-	p28 := v3
-	if t27 != 0 {
-		p28 = p26
-	}
-	m._rlk_timer_set(t19, t20, p28)
+	m._rlk_timer_set(t16, t17, p25)
 }
 func (m *Module) _rlk_taken_end(v0 int32) {
 	var v1 int32
@@ -56743,352 +56991,123 @@ l3:
 	t16 := m._rlk_attempt_owed_part(t14+v1*i32(1760), t15, v0+v1*i32(288)+i32(160), v4)
 	return t16
 }
-func (m *Module) _has_lasting_candidate(v0 int32) int32 {
-	var v1, v2, v3 int32
-	var v4 int64
-	var v5, v6, v7, v8 int32
-	var v9 int64
-	t0 := m.___stack_pointer
-	v1 = t0 - i32(320)
-	m.___stack_pointer = v1
+func (m *Module) _is_quorum(v0, v1, v2 int32) int32 {
+	var v3, v4, v5, v6, v7 int32
+	v3 = i32(1)
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint32(v0+i32(96))))
-			if t1 != 0 {
+			t0 := int32(load32(mem, uint32(v0+i32(36))))
+			v4 = t0
+			t1 := int32(load32(mem, uint64(uint32(v4))+84))
+			v5 = t1 & v2
+			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			v5 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+			t2 := int32(mem[uint32(v4+i32(92))])
+			t3 := v5
+			v6 = t2
+			if uint32(t3) < uint32(v6) {
 				goto l0
 			}
-			v2 = i32(0)
-			goto l1
-		}
-	l0:
-		v3 = v0 + i32(24)
-		v4 = i64(-1)
-		v5 = i32(0)
-		v6 = i32(432)
-		v7 = i32(32)
-		v2 = i32(0)
-	l4:
-		{
-			{
-				t2 := int32(load32(mem, uint32(v0)))
-				v8 = t2
-				t3 := int32(load32(mem, uint64(uint32(v8))+408))
-				if i32_shr_u(t3, v2)&i32(1) == 0 {
-					goto l2
-				}
-				t4 := int64(load64(mem, uint32(v8+v6)))
-				v9 = t4
-				t5 := m._rlk_holder_nodes(v3, v2)
-				mem = m.memory
-				v8 = t5
-				v8 = v8 - int32(uint32(v8)>>1)&i32(0x55555555)
-				v8 = int32(uint32(v8)>>2)&i32(0x33333333) + v8&i32(0x33333333)
-				v8 = int32(uint32((int32(uint32(v8)>>4)+v8)&i32(252645135)*i32(16843009)) >> 24)
-				if uint64(v9) < uint64(v4) {
-					goto l3
-				}
-				if v9 != v4 {
-					goto l2
-				}
-				if uint32(v8) <= uint32(v5) {
-					goto l2
-				}
-			l3:
-				v4 = v9
-				v5 = v8
-				v7 = v2
-			}
-		l2:
-			v6 = v6 + i32(32)
-			v2 = v2 + i32(1)
-			t6 := int32(load32(mem, uint64(uint32(v0))+96))
-			if uint32(v2) < uint32(t6) {
-				goto l4
-			}
-		}
-		v2 = i32(0)
-		if v7 == i32(32) {
-			goto l1
-		}
-		m._rival_on(v1, v0, v7)
-		mem = m.memory
-		t7 := int32(mem[uint64(uint32(v1))+312])
-		var p8 int32
-		if t7 != i32(0) {
-			p8 = 1
-		}
-		v2 = p8
-	}
-l1:
-	m.___stack_pointer = v1 + i32(320)
-	return v2
-}
-func (m *Module) _seek_rival(v0, v1 int32) int32 {
-	var v2, v3, v4, v5 int32
-	var v6 int64
-	var v7, v8, v9, v10, v11 int32
-	var v12 int64
-	t0 := m.___stack_pointer
-	v2 = t0 - i32(320)
-	m.___stack_pointer = v2
-	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(v0))+32))
-	v3 = t1
-	v4 = v1 + i32(24)
-	t2 := m._rlk_holder_witnesses(v4)
-	mem = m.memory
-	v5 = t2
-	{
-		{
-			{
-				t3 := int32(load32(mem, uint32(v1+i32(96))))
-				if t3 != 0 {
-					goto l0
-				}
-				mem[uint32(v0+i32(90))] = byte(i32(0))
+			t4 := int32(load32(mem, uint32(v4+i32(88))))
+			v7 = t4
+			if v7 == 0 {
 				goto l1
 			}
-		l0:
-			v6 = i64(-1)
-			v7 = i32(0)
-			v8 = i32(432)
-			v9 = i32(32)
-			v10 = i32(0)
+			v3 = i32(1)
+			v7 = v7 & v2
+			v7 = v7 - int32(uint32(v7)>>1)&i32(0x55555555)
+			v7 = int32(uint32(v7)>>2)&i32(0x33333333) + v7&i32(0x33333333)
+			t5 := int32(mem[uint32(v4+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v7)>>4)+v7)&i32(252645135)*i32(16843009))>>24)) >= uint32(t5) {
+				goto l1
+			}
+		}
+	l0:
+		{
+			t6 := int32(load32(mem, uint32(v0+i32(96))))
+			if t6 == 0 {
+				goto l2
+			}
+			v4 = v0 + i32(130)
+			v7 = v1 + i32(32)
+			v5 = i32(0)
 		l4:
 			{
 				{
-					t4 := int32(load32(mem, uint32(v1)))
-					v11 = t4
-					t5 := int32(load32(mem, uint64(uint32(v11))+408))
-					if i32_shr_u(t5, v10)&i32(1) == 0 {
-						goto l2
-					}
-					t6 := int64(load64(mem, uint32(v11+v8)))
-					v12 = t6
-					t7 := m._rlk_holder_nodes(v4, v10)
-					mem = m.memory
-					v11 = t7
-					v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-					v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-					v11 = int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009)) >> 24)
-					if uint64(v12) < uint64(v6) {
+					t7 := int32(mem[uint32(v4)])
+					if t7 == 0 {
 						goto l3
 					}
-					if v12 != v6 {
-						goto l2
+					t8 := m._is_ours(v0, v5)
+					mem = m.memory
+					if t8 != 0 {
+						goto l3
 					}
-					if uint32(v11) <= uint32(v7) {
-						goto l2
+					v3 = i32(0)
+					t9 := int32(load32(mem, uint32(v4+i32(26))))
+					v6 = t9
+					t10 := int32(load32(mem, uint64(uint32(v1))+28))
+					if v6 != t10 {
+						goto l1
 					}
-				l3:
-					v6 = v12
-					v7 = v11
-					v9 = v10
+					t12 := v4 + i32(30)
+					t13 := v7
+					p11 := i32(256)
+					if uint32(v6) < uint32(i32(256)) {
+						p11 = v6
+					}
+					t14 := m._memcmp(t12, t13, p11)
+					mem = m.memory
+					if t14 != 0 {
+						goto l1
+					}
 				}
-			l2:
-				v8 = v8 + i32(32)
-				v10 = v10 + i32(1)
-				t8 := int32(load32(mem, uint64(uint32(v1))+96))
-				if uint32(v10) < uint32(t8) {
+			l3:
+				v4 = v4 + i32(288)
+				v5 = v5 + i32(1)
+				t15 := int32(load32(mem, uint64(uint32(v0))+96))
+				if uint32(v5) < uint32(t15) {
 					goto l4
 				}
 			}
-			v10 = i32(0)
-			mem[uint32(v0+i32(90))] = byte(i32(0))
-			if v9 == i32(32) {
-				goto l1
-			}
-			m._rival_on(v2, v1, v9)
-			mem = m.memory
-			memory_copy(mem, uint32(v0+i32(88)), uint32(v2), uint32(i32(320)))
-			store64(mem, uint64(uint32(v0))+56, uint64(i64(2000)))
-			t9 := int32(mem[uint64(uint32(v0))+90])
-			if t9 != 0 {
-				goto l5
-			}
-		}
-	l1:
-		{
-			t10 := int32(load32(mem, uint64(uint32(v0))+64))
-			if t10&(v5^i32(-1)) == 0 {
-				goto l6
-			}
-			v10 = i32(1)
-			t11 := int32(load32(mem, uint64(uint32(v3))+216))
-			v8 = t11
-			t12 := int32(load32(mem, uint64(uint32(v8))+84))
-			v11 = t12 & v5
-			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-			t13 := int32(mem[uint32(v8+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t13) {
-				goto l5
-			}
-			t14 := int32(load32(mem, uint32(v8+i32(88))))
-			v11 = t14
-			if v11 == 0 {
-				goto l6
-			}
-			v10 = i32(1)
-			v11 = v11 & v5
-			v11 = v11 - int32(uint32(v11)>>1)&i32(0x55555555)
-			v11 = int32(uint32(v11)>>2)&i32(0x33333333) + v11&i32(0x33333333)
-			t15 := int32(mem[uint32(v8+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v11)>>4)+v11)&i32(252645135)*i32(16843009))>>24)) < uint32(t15) {
-				goto l5
-			}
-		}
-	l6:
-		{
-			t16 := int32(mem[uint32(v3+i32(168))])
-			if t16 != 0 {
-				goto l7
-			}
-			v10 = i32(0)
-			goto l5
-		}
-	l7:
-		t17 := int64(load64(mem, uint64(uint32(v1))+8))
-		v12 = t17
-		t18 := int64(load64(mem, uint64(uint32(v0))+72))
-		v6 = v12 - t18
-		p19 := v6
-		if uint64(v6) > uint64(v12) {
-			p19 = i64(0)
-		}
-		t20 := int32(load32(mem, uint32(v1)))
-		t21 := int32(load32(mem, uint64(uint32(t20))+32))
-		t22 := int64(load32(mem, uint32(t21+i32(84))))
-		p23 := i32(3)
-		if uint64(p19) < uint64(int64(uint64(t22*i64(1000))>>1)) {
-			p23 = i32(0)
-		}
-		v10 = p23
-	}
-l5:
-	m.___stack_pointer = v2 + i32(320)
-	return v10
-}
-func (m *Module) _rival_on(v0, v1, v2 int32) {
-	var v3, v4, v5, v6 int32
-	var v7, v8, v9 int64
-	var v10 int32
-	var v11 int64
-	t0 := v0
-	v3 = v1 + i32(24)
-	mem := m.memory
-	memory_copy(mem, uint32(t0), uint32(v3+v2*i32(288)+i32(104)), uint32(i32(288)))
-	t1 := m._rlk_holder_nodes(v3, v2)
-	mem = m.memory
-	t2 := v0
-	v4 = t1
-	store32(mem, uint64(uint32(t2))+288, uint32(v4))
-	v5 = i32(0)
-	t3 := m._rlk_holder_nodes(v3, v2)
-	mem = m.memory
-	v6 = t3
-	t4 := m._rlk_holder_unknown(v3)
-	mem = m.memory
-	v3 = t4
-	mem[uint64(uint32(v0))+313] = byte(i32(0))
-	store32(mem, uint64(uint32(v0))+292, uint32(v6&(v3^i32(-1))))
-	t5 := int32(load32(mem, uint32(v1)))
-	t6 := v0
-	v2 = t5 + v2<<5
-	t7 := int64(load64(mem, uint32(v2+i32(424))))
-	v7 = t7
-	store64(mem, uint64(uint32(t6))+296, uint64(v7))
-	t8 := int64(load64(mem, uint32(v2+i32(432))))
-	t9 := v0
-	v8 = t8
-	store64(mem, uint64(uint32(t9))+304, uint64(v8))
-	v9 = i64(0)
-	{
-		t10 := int32(load32(mem, uint32(v1+i32(36))))
-		v10 = t10
-		t11 := int32(load32(mem, uint64(uint32(v10))+64))
-		v3 = t11
-		if v3 == 0 {
-			goto l0
-		}
-		t12 := int64(load32(mem, uint32(v10+i32(20))))
-		t13 := v7
-		v11 = t12 * i64(1000)
-		v9 = t13 - v11
-		p14 := v9
-		if uint64(v9) > uint64(v7) {
-			p14 = i64(0)
-		}
-		v9 = p14
-		t15 := int32(load32(mem, uint64(uint32(v10))+60))
-		v2 = t15 + i32(1560)
-		v6 = i32(1)
-	l4:
-		{
-			{
-				if i32_shr_u(v4, v5)&i32(1) == 0 {
-					goto l1
-				}
-				t16 := int32(load32(mem, uint32(v2)))
-				if t16 != 0 {
-					goto l1
-				}
-				t17 := int64(load64(mem, uint32(v2+i32(-1496))))
-				if uint64(t17) > uint64(v9) {
-					goto l2
-				}
-			}
-		l1:
-			{
-				t18 := int32(load32(mem, uint32(v2+i32(-1552))))
-				if t18 != i32(1) {
-					goto l3
-				}
-				t19 := int64(load64(mem, uint32(v2+i32(-1216))))
-				if t19 == 0 {
-					goto l2
-				}
-			}
-		l3:
-			v2 = v2 + i32(1760)
-			v5 = v5 + i32(1)
-			var p20 int32
-			if uint32(v5) < uint32(v3) {
-				p20 = 1
-			}
-			v6 = p20
-			if v3 != v5 {
-				goto l4
-			}
+			t16 := int32(load32(mem, uint64(uint32(v0))+36))
+			v4 = t16
+			t17 := int32(load32(mem, uint64(uint32(v4))+84))
+			v5 = t17 & v2
+			v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+			v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+			v5 = int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009)) >> 24)
+			t18 := int32(mem[uint32(v4+i32(92))])
+			v6 = t18
 		}
 	l2:
-		p21 := i64(0)
-		if v6&i32(1) != 0 {
-			p21 = v11
+		v3 = i32(1)
+		if uint32(v5) >= uint32(v6) {
+			goto l1
 		}
-		v9 = p21
+		{
+			t19 := int32(load32(mem, uint32(v4+i32(88))))
+			v5 = t19
+			if v5 != 0 {
+				goto l5
+			}
+			return i32(0)
+		}
+	l5:
+		v5 = v5 & v2
+		v5 = v5 - int32(uint32(v5)>>1)&i32(0x55555555)
+		v5 = int32(uint32(v5)>>2)&i32(0x33333333) + v5&i32(0x33333333)
+		t20 := int32(mem[uint32(v4+i32(93))])
+		var p21 int32
+		if uint32(int32(uint32((int32(uint32(v5)>>4)+v5)&i32(252645135)*i32(16843009))>>24)) >= uint32(t20) {
+			p21 = 1
+		}
+		v3 = p21
 	}
-l0:
-	t22 := int64(load64(mem, uint32(v1+i32(80))))
-	t23 := int64(load32(mem, uint32(v10+i32(16))))
-	t24 := v0
-	v7 = v8 + t23*i64(1000)
-	p25 := v7
-	if uint64(v7) < uint64(v8) {
-		p25 = i64(-1)
-	}
-	v8 = p25
-	v9 = v8 + v9
-	p26 := v9
-	if uint64(v9) < uint64(v8) {
-		p26 = i64(-1)
-	}
-	var p27 int32
-	if uint64(t22) >= uint64(p26) {
-		p27 = 1
-	}
-	mem[uint64(uint32(t24))+312] = byte(p27)
+l1:
+	return v3
 }
 func (m *Module) _rlk_timer_stop(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
@@ -57616,7 +57635,7 @@ func (m *Module) _rlk_votes_open(v0 int32, v1 int64) {
 	{
 		t4 := int32(load32(mem, uint64(uint32(v3))+84))
 		if t4 == 0 {
-			m.___assert_fail(i32(63895), i32(42886), i32(50), i32(41108))
+			m.___assert_fail(i32(63953), i32(42886), i32(50), i32(41108))
 			panic("unreachable")
 		}
 		v5 = v3 + i32(84)
@@ -58114,7 +58133,7 @@ l9:
 						}
 					l18:
 						v5 = i32(1)
-						t60 := m.fn567(v0+i32(232), v3)
+						t60 := m.fn575(v0+i32(232), v3)
 						mem = m.memory
 						if t60 != 0 {
 							goto l20
@@ -58159,7 +58178,7 @@ l9:
 					goto l24
 				l22:
 					v5 = i32(0)
-					t68 := m.fn567(v0+i32(232), v3)
+					t68 := m.fn575(v0+i32(232), v3)
 					mem = m.memory
 					if t68 != 0 {
 						goto l20
@@ -58199,7 +58218,7 @@ l9:
 			}
 		l25:
 			v5 = i32(3)
-			t75 := m.fn567(v0+i32(232), v3)
+			t75 := m.fn575(v0+i32(232), v3)
 			mem = m.memory
 			if t75 == 0 {
 				goto l20
@@ -58211,7 +58230,7 @@ l9:
 		mem[uint64(uint32(v0))+280] = byte(v5)
 	}
 }
-func (m *Module) fn567(v0, v1 int32) int32 {
+func (m *Module) fn575(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7 int32
 	mem := m.memory
 	t0 := int32(mem[uint32(v0+i32(45))])
@@ -58585,7 +58604,7 @@ func (m *Module) _rlk_votes_why_refused(v0 int32) int32 {
 			}
 		l6:
 			v1 = i32(-4)
-			t24 := m.fn567(v0+i32(232), v5)
+			t24 := m.fn575(v0+i32(232), v5)
 			if t24 != 0 {
 				goto l0
 			}
@@ -59303,7 +59322,7 @@ func (m *Module) _rlk_votes_note_why(v0, v1 int32) {
 			goto l2
 		}
 	l0:
-		t8 := m.fn567(v0+i32(232), v2|(v3|v4^i32(-1)))
+		t8 := m.fn575(v0+i32(232), v2|(v3|v4^i32(-1)))
 		mem = m.memory
 		if t8 == 0 {
 			goto l1
@@ -59342,7 +59361,7 @@ l1:
 		}
 	}
 l3:
-	mem[uint32(v0+i32(169))] = byte(v1)
+	mem[uint32(v0+i32(170))] = byte(v1)
 	{
 		t16 := int32(load32(mem, uint64(uint32(v0))+220))
 		v2 = t16
@@ -59411,73 +59430,72 @@ func (m *Module) _rlk_votes_why_waiting(v0 int32) int32 {
 			}
 		l3:
 			t14 := int32(load32(mem, uint64(uint32(v0))+220))
-			v1 = t14 + i32(25)
-			goto l4
+			t15 := int32(int8(mem[uint64(uint32(t14))+25]))
+			v2 = t15
+			goto l2
 		}
 	l0:
-		v1 = v0 + i32(169)
-	l4:
-		t15 := int32(int8(mem[uint32(v1)]))
-		v2 = t15
+		t16 := int32(int8(mem[uint32(v0+i32(170))]))
+		v2 = t16
 	}
 l2:
 	v1 = i32(-5)
 	{
-		t16 := int32(mem[uint32(v0+i32(168))])
-		if t16 != 0 {
-			goto l5
+		t17 := int32(mem[uint32(v0+i32(168))])
+		if t17 != 0 {
+			goto l4
 		}
 		{
-			t17 := int32(mem[uint64(uint32(v0))+228])
-			if t17 != i32(4) {
-				goto l6
-			}
-			t18 := int32(load32(mem, uint64(uint32(v0))+216))
-			v4 = t18
-			t19 := int32(load32(mem, uint64(uint32(v4))+4))
-			t20 := int32(load32(mem, uint32(v4)))
-			t21 := int32(load32(mem, uint32(t20)))
-			t22 := m.t0[uint(t21)].(func(int32) int64)(t19)
-			mem = m.memory
-			t23 := m._rlk_nodes_voters(v4, t22)
-			mem = m.memory
-			v5 = t23
-			t24 := int32(load32(mem, uint64(uint32(v4))+84))
-			v3 = v5 & t24
-			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
-			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t25 := int32(mem[uint32(v4+i32(92))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t25) {
+			t18 := int32(mem[uint64(uint32(v0))+228])
+			if t18 != i32(4) {
 				goto l5
 			}
-			t26 := int32(load32(mem, uint32(v4+i32(88))))
-			v3 = t26
+			t19 := int32(load32(mem, uint64(uint32(v0))+216))
+			v4 = t19
+			t20 := int32(load32(mem, uint64(uint32(v4))+4))
+			t21 := int32(load32(mem, uint32(v4)))
+			t22 := int32(load32(mem, uint32(t21)))
+			t23 := m.t0[uint(t22)].(func(int32) int64)(t20)
+			mem = m.memory
+			t24 := m._rlk_nodes_voters(v4, t23)
+			mem = m.memory
+			v5 = t24
+			t25 := int32(load32(mem, uint64(uint32(v4))+84))
+			v3 = v5 & t25
+			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
+			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
+			t26 := int32(mem[uint32(v4+i32(92))])
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t26) {
+				goto l4
+			}
+			t27 := int32(load32(mem, uint32(v4+i32(88))))
+			v3 = t27
 			if v3 == 0 {
-				goto l6
+				goto l5
 			}
 			v3 = v3 & v5
 			v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 			v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-			t27 := int32(mem[uint32(v4+i32(93))])
-			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t27) {
-				goto l5
+			t28 := int32(mem[uint32(v4+i32(93))])
+			if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) < uint32(t28) {
+				goto l4
+			}
+		}
+	l5:
+		{
+			if v2 != 0 {
+				goto l6
+			}
+			v1 = i32(-4)
+			t29 := int32(mem[uint32(v0+i32(167))])
+			if t29 != 0 {
+				goto l4
 			}
 		}
 	l6:
-		{
-			if v2 != 0 {
-				goto l7
-			}
-			v1 = i32(-4)
-			t28 := int32(mem[uint32(v0+i32(167))])
-			if t28 != 0 {
-				goto l5
-			}
-		}
-	l7:
 		v1 = v2
 	}
-l5:
+l4:
 	return v1
 }
 func (m *Module) _rlk_votes_why_not_yet(v0 int32) int32 {
@@ -59552,8 +59570,7 @@ l0:
 func (m *Module) _rlk_votes_wait_for_rest(v0 int32) int32 {
 	var v1 int32
 	var v2, v3 int64
-	var v4 int32
-	var v5 int64
+	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+216))
 	v1 = t0
@@ -59586,41 +59603,43 @@ func (m *Module) _rlk_votes_wait_for_rest(v0 int32) int32 {
 		if uint64(v2) >= uint64(t12) {
 			goto l0
 		}
-		store64(mem, uint32(v0+i32(240)), uint64(v2))
+		v4 = v0 + i32(240)
+		store64(mem, uint32(v4), uint64(v2))
 		v3 = i64(-1)
 		{
 			t13 := int32(mem[uint64(uint32(v0))+228])
-			v4 = t13
-			if uint32(v4) > uint32(i32(7)) {
+			v5 = t13
+			if uint32(v5) > uint32(i32(8)) {
 				goto l1
 			}
+			v6 = i32_shl(i32(1), v5)
+			if v6&i32(26) != 0 {
+				goto l2
+			}
+			if v6&i32(196) != 0 {
+				goto l3
+			}
+			if v5 != i32(8) {
+				goto l1
+			}
+			v4 = v0 + i32(104)
+			goto l3
+		l2:
 			{
-				v4 = i32_shl(i32(1), v4)
-				if v4&i32(26) != 0 {
-					goto l2
+				t14 := int32(mem[uint32(v0+i32(165))])
+				if t14 == 0 {
+					goto l4
 				}
-				v5 = v2
-				if v4&i32(196) != 0 {
-					goto l3
+				t15 := int32(mem[uint32(v0+i32(163))])
+				if t15 == 0 {
+					goto l1
 				}
-				goto l1
-			l2:
-				{
-					t14 := int32(mem[uint32(v0+i32(165))])
-					if t14 == 0 {
-						goto l4
-					}
-					t15 := int32(mem[uint32(v0+i32(163))])
-					if t15 == 0 {
-						goto l1
-					}
-				}
-			l4:
-				t16 := int64(load64(mem, uint64(uint32(v0))+104))
-				v5 = t16
 			}
+		l4:
+			v4 = v0 + i32(104)
 		l3:
-			v3 = v5
+			t16 := int64(load64(mem, uint32(v4)))
+			v3 = t16
 		}
 	l1:
 		t17 := int32(load32(mem, uint64(uint32(v0))+216))
@@ -59642,38 +59661,42 @@ l0:
 }
 func (m *Module) _rlk_lock_wake_at(v0 int32, v1 int64) {
 	var v2 int64
-	var v3 int32
+	var v3, v4 int32
 	v2 = i64(-1)
 	mem := m.memory
 	{
 		t0 := int32(mem[uint64(uint32(v0))+228])
 		v3 = t0
-		if uint32(v3) > uint32(i32(7)) {
+		if uint32(v3) > uint32(i32(8)) {
 			goto l0
 		}
-		v3 = i32_shl(i32(1), v3)
-		if v3&i32(26) != 0 {
-			goto l1
+		v4 = i32_shl(i32(1), v3)
+		if v4&i32(26) != 0 {
+			{
+				t1 := int32(mem[uint32(v0+i32(165))])
+				if t1 == 0 {
+					goto l4
+				}
+				t2 := int32(mem[uint32(v0+i32(163))])
+				if t2 == 0 {
+					goto l0
+				}
+			}
+		l4:
+			v3 = v0 + i32(104)
+			goto l3
 		}
-		if v3&i32(196) == 0 {
+		if v4&i32(196) != 0 {
+			goto l2
+		}
+		if v3 != i32(8) {
 			goto l0
 		}
-		v3 = v0 + i32(240)
-		goto l2
-	l1:
-		{
-			t1 := int32(mem[uint32(v0+i32(165))])
-			if t1 == 0 {
-				goto l3
-			}
-			t2 := int32(mem[uint32(v0+i32(163))])
-			if t2 == 0 {
-				goto l0
-			}
-		}
-	l3:
 		v3 = v0 + i32(104)
+		goto l3
 	l2:
+		v3 = v0 + i32(240)
+	l3:
 		t3 := int64(load64(mem, uint32(v3)))
 		v2 = t3
 	}
@@ -60038,39 +60061,43 @@ func (m *Module) _rlk_votes_close_if_late(v0 int32, v1 int64) int32 {
 	{
 		t0 := int32(mem[uint64(uint32(v0))+228])
 		v3 = t0
-		if uint32(v3) > uint32(i32(7)) {
+		if uint32(v3) > uint32(i32(8)) {
 			goto l0
 		}
-		v3 = i32_shl(i32(1), v3)
-		if v3&i32(26) != 0 {
-			goto l1
+		v4 = i32_shl(i32(1), v3)
+		if v4&i32(26) != 0 {
+			{
+				t1 := int32(mem[uint32(v0+i32(165))])
+				if t1 == 0 {
+					goto l4
+				}
+				t2 := int32(mem[uint32(v0+i32(163))])
+				if t2 == 0 {
+					goto l0
+				}
+			}
+		l4:
+			v3 = v0 + i32(104)
+			goto l3
 		}
-		if v3&i32(196) == 0 {
+		if v4&i32(196) != 0 {
+			goto l2
+		}
+		if v3 != i32(8) {
 			goto l0
 		}
-		v3 = v0 + i32(240)
-		goto l2
-	l1:
-		{
-			t1 := int32(mem[uint32(v0+i32(165))])
-			if t1 == 0 {
-				goto l3
-			}
-			t2 := int32(mem[uint32(v0+i32(163))])
-			if t2 == 0 {
-				goto l0
-			}
-		}
-	l3:
 		v3 = v0 + i32(104)
+		goto l3
 	l2:
+		v3 = v0 + i32(240)
+	l3:
 		t3 := int64(load64(mem, uint32(v3)))
 		v2 = t3
 	}
 l0:
 	{
 		if uint64(v2) > uint64(v1) {
-			goto l4
+			goto l5
 		}
 		t4 := int32(load32(mem, uint32(v0+i32(252))))
 		v3 = t4
@@ -60087,16 +60114,16 @@ l0:
 		v8 = t9
 		t10 := int32(load32(mem, uint64(uint32(v8))+64))
 		if t10 == 0 {
-			goto l4
+			goto l5
 		}
 		v6 = (v7 | v6) & (v4 | v3 | v5 ^ i32(-1))
 		v4 = i32(0)
 		v3 = i32(0)
-	l7:
+	l8:
 		{
 			{
 				if i32_shr_u(v6, v3)&i32(1) == 0 {
-					goto l5
+					goto l6
 				}
 				v5 = i32(9)
 				{
@@ -60104,7 +60131,7 @@ l0:
 					v8 = t11 + v4
 					t12 := int32(load32(mem, uint32(v8+i32(8))))
 					if t12 != i32(2) {
-						goto l6
+						goto l7
 					}
 					t13 := m._rlk_node_refusal(v8, i32(0), v1)
 					mem = m.memory
@@ -60115,22 +60142,22 @@ l0:
 					}
 					v5 = p14
 				}
-			l6:
+			l7:
 				m._rlk_votes_note_failure(v0, v3, v5, i32(0))
 				mem = m.memory
 				t15 := int32(load32(mem, uint64(uint32(v0))+216))
 				v8 = t15
 			}
-		l5:
+		l6:
 			v4 = v4 + i32(1760)
 			v3 = v3 + i32(1)
 			t16 := int32(load32(mem, uint64(uint32(v8))+64))
 			if uint32(v3) < uint32(t16) {
-				goto l7
+				goto l8
 			}
 		}
 	}
-l4:
+l5:
 	;
 	var p17 int32
 	if uint64(v2) <= uint64(v1) {
@@ -60239,7 +60266,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 				goto l1
 			}
 			t3 := int32(load32(mem, uint64(uint32(v5))+88))
-			t4 := m._rlk_error(t3, i32(-1), i32(51077), i32(0))
+			t4 := m._rlk_error(t3, i32(-1), i32(51135), i32(0))
 			mem = m.memory
 			v4 = t4
 			goto l0
@@ -60255,7 +60282,7 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 		l2:
 			store32(mem, uint32(v5), uint32(i32(16)))
 			t5 := int32(load32(mem, uint64(uint32(v5))+88))
-			t6 := m._rlk_error(t5, i32(-1), i32(51345), v5)
+			t6 := m._rlk_error(t5, i32(-1), i32(51403), v5)
 			mem = m.memory
 			v4 = t6
 			goto l0
@@ -60270,9 +60297,9 @@ func (m *Module) _rlk_lock_create(v0, v1, v2, v3, v4 int32) int32 {
 			}
 		l4:
 			t8 := v5
-			p7 := i32(56021)
+			p7 := i32(56079)
 			if v0 != 0 {
-				p7 = i32(58625)
+				p7 = i32(58683)
 			}
 			store32(mem, uint64(uint32(t8))+16, uint32(p7))
 			t9 := int32(load32(mem, uint64(uint32(v5))+88))
@@ -60442,10 +60469,10 @@ func (m *Module) _redlock_lock_free(v0 int32) {
 	}
 	return
 l6:
-	m.___assert_fail(i32(74009), i32(51685), i32(95), i32(47611))
+	m.___assert_fail(i32(74067), i32(51743), i32(95), i32(47669))
 	panic("unreachable")
 l3:
-	m.___assert_fail(i32(74156), i32(51685), i32(94), i32(47611))
+	m.___assert_fail(i32(74214), i32(51743), i32(94), i32(47669))
 	panic("unreachable")
 }
 func (m *Module) _redlock_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
@@ -61224,12 +61251,13 @@ func (m *Module) _rlk_plain_acquire(v0 int32, v1 int64, v2, v3 int32) int32 {
 		store32(m.memory, uint64(uint32(v0))+36, uint32(v2))
 		t4 := int32(load32(m.memory, uint32(v0)))
 		m._rlk_client_wake(t4)
-		v4 = i32(0)
 		if v1 == 0 {
-			goto l0
+			goto l1
 		}
 		m._rlk_wait_begin(v0)
 		m._rlk_health_wait_begin(v0)
+	l1:
+		v4 = i32(0)
 		t5 := int32(load32(m.memory, uint64(uint32(v0))+8))
 		v0 = t5
 		if v0 == 0 {
@@ -61353,7 +61381,6 @@ l0:
 	l4:
 		store32(mem, uint32(v0+i32(68)), uint32(v2))
 		store32(mem, uint32(v0+i32(52)), uint32(v1))
-		v3 = i32(0)
 		fallthrough
 	case 0:
 		t8 := int32(load32(mem, uint32(v0)))
@@ -61526,7 +61553,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				v6 = i32(47757)
+				v6 = i32(47815)
 				t2 := int32(mem[uint64(uint32(v4))+48])
 				if t2 != 0 {
 					goto l1
@@ -61544,7 +61571,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 				if v10 != 0 {
 					goto l4
 				}
-				v6 = i32(56032)
+				v6 = i32(56090)
 				goto l1
 			}
 		l4:
@@ -61600,7 +61627,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					if v13 != 0 {
 						goto l6
 					}
-					v6 = i32(47958)
+					v6 = i32(48016)
 					goto l1
 				}
 				t17 := int64(load64(mem, uint32(v6)))
@@ -61679,7 +61706,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t27 := int32(mem[uint64(uint32(v4))+48])
 					p28 := i32(0)
 					if t27 != 0 {
-						p28 = i32(50433)
+						p28 = i32(50491)
 					}
 					v12 = p28
 				}
@@ -61741,7 +61768,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 					t33 := int32(load32(mem, uint32(v14)))
 					v6 = t33
 					store32(mem, uint64(uint32(v5))+32, uint32(v12))
-					t34 := m._rlk_error(v6, i32(-11), i32(47347), v5+i32(32))
+					t34 := m._rlk_error(v6, i32(-11), i32(47405), v5+i32(32))
 					mem = m.memory
 					v6 = t34
 					goto l22
@@ -62099,10 +62126,10 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 									if uint32(v6) < uint32(i32(6)) {
 										goto l49
 									}
-									v14 = i32(47800)
+									v14 = i32(47858)
 									t104 := int32(load32(mem, uint64(uint32(v5))+248))
 									v12 = t104 + v6
-									t105 := m._memcmp(v12+i32(-6), i32(47800), i32(6))
+									t105 := m._memcmp(v12+i32(-6), i32(47858), i32(6))
 									mem = m.memory
 									if t105 == 0 {
 										goto l50
@@ -62154,7 +62181,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 							goto l53
 						}
 						t112 := int32(load32(mem, uint32(v13)))
-						t113 := m._rlk_calloc(t112, i32(1440))
+						t113 := m._rlk_calloc(t112, i32(400))
 						mem = m.memory
 						t114 := v13
 						v6 = t113
@@ -62229,7 +62256,7 @@ func (m *Module) _rlk_plain_create(v0, v1, v2, v3, v4 int32) int32 {
 			store64(mem, uint64(uint32(v13))+16, uint64(t132))
 			t133 := int32(load32(mem, uint64(uint32(v4))+44))
 			store32(mem, uint64(uint32(v13))+64, uint32(t133))
-			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(77636))
+			m._rlk_lock_init(v13+i32(80), v1+i32(280), v11, v5+i32(216), i32(77700))
 			mem = m.memory
 			store32(mem, uint32(v0), uint32(v13))
 			v6 = i32(0)
@@ -62496,101 +62523,114 @@ l1:
 		}
 	l12:
 		{
-			{
-				if v1 != 0 {
-					goto l13
-				}
-				t31 := int32(int8(mem[uint64(uint32(v0))+180]))
-				store32(mem, uint64(uint32(v3))+88, uint32(t31))
-				goto l14
+			if v1 != 0 {
+				goto l13
 			}
+			{
+				{
+					if v7 != i32(-6) {
+						goto l14
+					}
+					v2 = i32(-4)
+					t31 := int32(load32(mem, uint64(uint32(v4))+8))
+					if t31 != 0 {
+						goto l15
+					}
+				}
+			l14:
+				t32 := int32(int8(mem[uint64(uint32(v0))+180]))
+				v2 = t32
+			}
+		l15:
+			store32(mem, uint64(uint32(v3))+88, uint32(v2))
+			goto l16
 		l13:
 			v0 = i32(2)
 			if v1 == i32(3) {
-				goto l15
+				goto l17
 			}
-		l14:
+		l16:
 			store32(mem, uint32(v5), uint32(i32(0)))
-			t32 := int32(mem[uint64(uint32(v4))+72])
-			mem[uint64(uint32(v4))+72] = byte(t32 & i32_rotl(i32(-2), v1))
+			t33 := int32(mem[uint64(uint32(v4))+72])
+			mem[uint64(uint32(v4))+72] = byte(t33 & i32_rotl(i32(-2), v1))
 			v0 = v1
 		}
-	l15:
+	l17:
 		{
 			if v7 == 0 {
-				goto l16
+				goto l18
 			}
-			t33 := int32(load32(mem, uint32(v4)))
-			v2 = t33
+			t34 := int32(load32(mem, uint32(v4)))
+			v2 = t34
 			{
 				{
 					{
 						if v1&i32(-2) == i32(2) {
-							goto l17
+							goto l19
 						}
-						t34 := m._rlk_event_is_due(v4+i32(80), i32(3))
+						t35 := m._rlk_event_is_due(v4+i32(80), i32(3))
 						mem = m.memory
-						if t34 == 0 {
-							goto l18
+						if t35 == 0 {
+							goto l20
 						}
 					}
-				l17:
-					t35 := int32(mem[uint32(v4+i32(261))])
-					v5 = t35
-					goto l19
-				}
-			l18:
-				{
-					if v7 != i32(-8) {
-						goto l20
-					}
-					t36 := int32(mem[uint32(v4+i32(172))])
-					if t36 != 0 {
-						goto l20
-					}
-					v5 = i32(1)
-					goto l19
+				l19:
+					t36 := int32(mem[uint32(v4+i32(261))])
+					v5 = t36
+					goto l21
 				}
 			l20:
-				;
-				var p37 int32
-				if v7 == i32(-7) {
-					p37 = 1
+				{
+					if v7 != i32(-8) {
+						goto l22
+					}
+					t37 := int32(mem[uint32(v4+i32(172))])
+					if t37 != 0 {
+						goto l22
+					}
+					v5 = i32(1)
+					goto l21
 				}
-				v5 = p37 << 3
+			l22:
+				;
+				var p38 int32
+				if v7 == i32(-7) {
+					p38 = 1
+				}
+				v5 = p38 << 3
 			}
-		l19:
+		l21:
 			v2 = v2 + i32(77552)
 			store32(mem, uint32(v2), uint32(v5))
-			t39 := v4
-			t40 := v7
-			t41 := v3
-			t42 := v4
-			p38 := v0
+			t40 := v4
+			t41 := v7
+			t42 := v3
+			t43 := v4
+			p39 := v0
 			if v1 == i32(4) {
-				p38 = i32(3)
+				p39 = i32(3)
 			}
-			t43 := int32(load32(mem, uint32(t42+p38<<2+i32(56))))
-			m.t0[uint(v6)].(func(int32, int32, int32, int32))(t39, t40, t41, t43)
+			t44 := int32(load32(mem, uint32(t43+p39<<2+i32(56))))
+			m.t0[uint(v6)].(func(int32, int32, int32, int32))(t40, t41, t42, t44)
 			mem = m.memory
 			store32(mem, uint32(v2), uint32(i32(0)))
 			goto l2
 		}
-	l16:
-		t45 := v4
-		t46 := v3
-		t47 := v4
-		p44 := v0
+	l18:
+		t46 := v4
+		t47 := v3
+		t48 := v4
+		p45 := v0
 		if v1 == i32(4) {
-			p44 = i32(3)
+			p45 = i32(3)
 		}
-		t48 := int32(load32(mem, uint32(t47+p44<<2+i32(56))))
-		m.t0[uint(v6)].(func(int32, int32, int32, int32))(t45, i32(0), t46, t48)
+		t49 := int32(load32(mem, uint32(t48+p45<<2+i32(56))))
+		m.t0[uint(v6)].(func(int32, int32, int32, int32))(t46, i32(0), t47, t49)
 	}
 l2:
 	m.___stack_pointer = v3 + i32(112)
 }
-func (m *Module) fn614(v0 int32) {
+func (m *Module) fn622(v0 int32) {
 	var v1, v2, v3 int32
 	v1 = v0 + i32(-80)
 	mem := m.memory
@@ -63262,7 +63302,7 @@ l2:
 			if uint32(v2) >= uint32(i32(3)) {
 				goto l4
 			}
-			t17 := int32(load32(mem, uint32(v2<<2+i32(77664))))
+			t17 := int32(load32(mem, uint32(v2<<2+i32(77728))))
 			v2 = t17
 			goto l8
 		}
@@ -63420,7 +63460,7 @@ l1:
 				}
 			l2:
 				t7 := int32(load32(mem, uint64(uint32(v4))+56))
-				t8 := m._rlk_error(t7, i32(-1), i32(49630), i32(0))
+				t8 := m._rlk_error(t7, i32(-1), i32(49688), i32(0))
 				mem = m.memory
 				v6 = t8
 				goto l4
@@ -63552,7 +63592,7 @@ l1:
 	l9:
 		t37 := int32(load32(mem, uint64(uint32(v5))+52))
 		t38 := int32(load32(mem, uint64(uint32(v4))+72))
-		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(77644), t38)
+		m._rlk_slots_init(v3+i32(16), t37+i32(80), i32(77708), t38)
 		mem = m.memory
 		store32(mem, uint32(v0), uint32(v3+i32(328)))
 		v6 = i32(0)
@@ -64219,7 +64259,7 @@ func (m *Module) _rlk_admit(v0 int32) {
 		mem = m.memory
 		store32(mem, uint64(uint32(v1))+28, uint32(v1+i32(32)))
 		store32(mem, uint64(uint32(v1))+24, uint32(v1+i32(64)))
-		t13 := int32(load32(mem, uint64(uint32(i32(81264)))+288))
+		t13 := int32(load32(mem, uint64(uint32(i32(81328)))+288))
 		m._rlk_restart_guard_run_script(v0, i32(102), t13, v1+i32(24), i32(2))
 	}
 l1:
@@ -64290,7 +64330,7 @@ func (m *Module) _decide(v0 int32) {
 			p11 = 1
 		}
 		v4 = p10 & p11
-		t12 := int32(load32(mem, uint64(uint32(i32(81264)))+288))
+		t12 := int32(load32(mem, uint64(uint32(i32(81328)))+288))
 		v8 = t12
 		v9 = v1 + i32(64)
 		v3 = i32(0)
@@ -64403,7 +64443,7 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 					if t8 != 0 {
 						goto l4
 					}
-					m._look(v0, i32(63914))
+					m._look(v0, i32(63972))
 					mem = m.memory
 					goto l0
 				}
@@ -64417,19 +64457,19 @@ func (m *Module) _on_judged(v0, v1, v2 int32) {
 						goto l5
 					}
 					t12 := int32(load32(mem, uint64(uint32(v4))+28))
-					t13 := m._strcmp(t12, i32(50183))
+					t13 := m._strcmp(t12, i32(50241))
 					mem = m.memory
 					if t13 != 0 {
 						goto l5
 					}
 					t14 := int32(load32(mem, uint32(v0+i32(1676))))
 					t16 := v3
-					p15 := i32(50089)
+					p15 := i32(50147)
 					if t14 != 0 {
 						p15 = i32(38831)
 					}
 					store32(mem, uint32(t16), uint32(p15))
-					m._rlk_node_error_set(v0+i32(9556), i32(1), i32(50355), v3)
+					m._rlk_node_error_set(v0+i32(9556), i32(1), i32(50413), v3)
 					mem = m.memory
 					mem[uint32(v0+i32(9552))] = byte(i32(1))
 					m._rlk_restart_guard_finish(v0, i64(0), i64(0))
@@ -64551,9 +64591,9 @@ func (m *Module) _look(v0, v1 int32) {
 	}
 l1:
 	store32(mem, uint64(uint32(v2))+44, uint32(v1))
-	store32(mem, uint64(uint32(v2))+40, uint32(i32(63914)))
-	store32(mem, uint64(uint32(v2))+32, uint32(i32(56066)))
-	t9 := int32(load32(mem, uint64(uint32(i32(81264)))+304))
+	store32(mem, uint64(uint32(v2))+40, uint32(i32(63972)))
+	store32(mem, uint64(uint32(v2))+32, uint32(i32(56124)))
+	t9 := int32(load32(mem, uint64(uint32(i32(81328)))+304))
 	t10 := v2
 	v5 = t9
 	store32(mem, uint64(uint32(t10))+36, uint32(v5))
@@ -64629,7 +64669,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 			}
 		}
 	l2:
-		m._rlk_link_unexpected(v0, i32(56066))
+		m._rlk_link_unexpected(v0, i32(56124))
 		mem = m.memory
 		return
 	l4:
@@ -64651,7 +64691,7 @@ func (m *Module) _on_looked(v0, v1, v2 int32) {
 		{
 			t8 := int32(load32(mem, uint64(uint32(v1))+28))
 			v1 = t8
-			t9 := m._strcmp(v1, i32(63914))
+			t9 := m._strcmp(v1, i32(63972))
 			mem = m.memory
 			if t9 != 0 {
 				goto l6
@@ -64896,7 +64936,7 @@ func (m *Module) _connect_to_master(v0 int32) {
 		if v3 != 0 {
 			goto l2
 		}
-		m._rlk_link_fail(v0, i32(0), i32(74866))
+		m._rlk_link_fail(v0, i32(0), i32(74924))
 		mem = m.memory
 		goto l1
 	l2:
@@ -65042,7 +65082,7 @@ l0:
 	store64(mem, uint32(v1), uint64(t12))
 	{
 		{
-			t13 := m._rlk_dial(v1, i32(77676), v0+i32(7224), v0+i32(11400))
+			t13 := m._rlk_dial(v1, i32(77740), v0+i32(7224), v0+i32(11400))
 			mem = m.memory
 			v2 = t13
 			if v2 != 0 {
@@ -65376,7 +65416,7 @@ l1:
 }
 func (m *Module) _on_vanished(v0 int32) {
 	m._rlk_link_close(v0)
-	m._rlk_link_lost(v0, i32(77688))
+	m._rlk_link_lost(v0, i32(77752))
 }
 func (m *Module) _rlk_link_move(v0, v1, v2, v3 int32) {
 	mem := m.memory
@@ -65633,7 +65673,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				mem = m.memory
 				v3 = t1
 				if v3 < i32(0) {
-					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+					t5 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 					t6 := m._strerror(t5)
 					mem = m.memory
 					v4 = t6
@@ -65644,7 +65684,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if t2 == 0 {
 					goto l1
 				}
-				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+				t3 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 				t4 := m._strerror(t3)
 				mem = m.memory
 				v4 = t4
@@ -65688,14 +65728,14 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 				if v1 > i32(-1) {
 					goto l8
 				}
-				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+				t12 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 				t13 := m._strerror(t12)
 				mem = m.memory
 				v4 = t13
 				goto l9
 			}
 		l8:
-			v4 = i32(77888)
+			v4 = i32(77952)
 			if uint32(v1) > uint32(i32(0x20000)) {
 				goto l9
 			}
@@ -65713,9 +65753,9 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			t16 := m._strlen(v6)
 			mem = m.memory
 			v1 = t16
-			store32(mem, uint64(uint32(v0))+4, uint32(i32(74866)))
+			store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
 			store32(mem, uint64(uint32(v0))+12, uint32(v1))
-			store32(mem, uint32(v0), uint32(i32(74866)))
+			store32(mem, uint32(v0), uint32(i32(74924)))
 		l16:
 			v7 = i32(0)
 			{
@@ -65761,7 +65801,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 					if t22 == 0 {
 						goto l15
 					}
-					v4 = i32(48226)
+					v4 = i32(48284)
 					goto l9
 				}
 			l15:
@@ -65796,7 +65836,7 @@ func (m *Module) _rlk_credentials_file_read(v0, v1 int32) int32 {
 			mem = m.memory
 			p29 := i32(0)
 			if uint32(t28) > uint32(i32(0xffff)) {
-				p29 = i32(77888)
+				p29 = i32(77952)
 			}
 			v4 = p29
 		}
@@ -65883,7 +65923,7 @@ func (m *Module) _redlock_credentials_set(v0, v1, v2 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		p1 := i32(74866)
+		p1 := i32(74924)
 		if v1 != 0 {
 			p1 = v1
 		}
@@ -66056,8 +66096,8 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 	v7 = v4 + i32(4)
 	store32(mem, uint64(uint32(t2))+20, uint32(v7))
 	store64(mem, uint64(uint32(v0))+12, uint64(i64(0)))
-	store32(mem, uint64(uint32(v0))+8, uint32(i32(74866)))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(74866)))
+	store32(mem, uint64(uint32(v0))+8, uint32(i32(74924)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(74924)))
 	store32(mem, uint32(v0), uint32(v6))
 	{
 		{
@@ -66089,11 +66129,11 @@ func (m *Module) _rlk_credentials_get(v0, v1, v2, v3, v4 int32) int32 {
 		if v3 == 0 {
 			goto l2
 		}
-		t14 := int32(mem[uint64(uint32(i32(0)))+74486])
+		t14 := int32(mem[uint64(uint32(i32(0)))+74544])
 		mem[uint32(v7+i32(16))] = byte(t14)
-		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74478))
+		t15 := int64(load64(mem, uint64(uint32(i32(0)))+74536))
 		store64(mem, uint32(v7+i32(8)), uint64(t15))
-		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74470))
+		t16 := int64(load64(mem, uint64(uint32(i32(0)))+74528))
 		store64(mem, uint32(v7), uint64(t16))
 		v7 = i32(-1)
 		{
@@ -66241,7 +66281,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 						if v6 == 0 {
 							goto l1
 						}
-						v7 = i32(48303)
+						v7 = i32(48361)
 						if v4 == 0 {
 							goto l2
 						}
@@ -66279,7 +66319,7 @@ func (m *Module) _rlk_credentials_explain(v0, v1 int32) {
 					if v6 == 0 {
 						goto l5
 					}
-					v7 = i32(46399)
+					v7 = i32(46457)
 					if v4 == 0 {
 						goto l2
 					}
@@ -66381,7 +66421,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			t3 := v2
 			v1 = t2
 			store32(mem, uint64(uint32(t3))+44, uint32(v1))
-			t4 := m._rlk_wire_is_error(v1, i32(56495))
+			t4 := m._rlk_wire_is_error(v1, i32(56553))
 			mem = m.memory
 			v3 = t4
 			v1 = i32(1)
@@ -66414,7 +66454,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					goto l9
 				}
 				t6 := int32(load32(mem, uint64(uint32(v1))+28))
-				t7 := m._strcmp(t6, i32(56083))
+				t7 := m._strcmp(t6, i32(56141))
 				mem = m.memory
 				if t7 == 0 {
 					goto l7
@@ -66422,7 +66462,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l9:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 3:
@@ -66479,14 +66519,14 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 					}
 				l15:
 					store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-					store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+					store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 					store32(mem, uint32(v2), uint32(i32(6)))
 					goto l7
 				}
 			}
 		l12:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 1, 4, 6:
@@ -66527,7 +66567,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 						goto l7
 					l21:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 						store32(mem, uint32(v2), uint32(i32(6)))
 						goto l7
 					}
@@ -66556,7 +66596,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 				goto l7
 			}
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		case 7:
@@ -66632,7 +66672,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 							goto l7
 						default:
 							store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-							store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+							store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 							store32(mem, uint32(v2), uint32(i32(6)))
 							goto l7
 						}
@@ -66641,7 +66681,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 			}
 		l24:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			goto l7
 		}
@@ -66655,7 +66695,7 @@ func (m *Module) _rlk_decode(v0, v1, v2 int32) int32 {
 		}
 		t46 := int32(load32(mem, uint64(uint32(v2))+44))
 		var p47 int32
-		if t46 != i32(77968) {
+		if t46 != i32(78032) {
 			p47 = 1
 		}
 		v1 = p47
@@ -66696,7 +66736,7 @@ func (m *Module) _decode_fenced(v0, v1, v2 int32) {
 	}
 l0:
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 	return
 l1:
@@ -66749,7 +66789,7 @@ l2:
 		v8 = t14 + i64(4)
 		if uint64(v8) > uint64(i64(5)) {
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		}
@@ -66765,19 +66805,19 @@ l2:
 		case 4:
 			store64(mem, uint64(uint32(v2))+24, uint64(v5))
 			store32(mem, uint32(v2), uint32(i32(1)))
-			t15 := m._is_text(v4, i32(59930))
+			t15 := m._is_text(v4, i32(59988))
 			mem = m.memory
 			mem[uint64(uint32(v2))+8] = byte(t15)
 			return
 		case 1:
 			store32(mem, uint64(uint32(v2))+48, uint32(i32(54)))
-			store32(mem, uint64(uint32(v2))+44, uint32(i32(78000)))
+			store32(mem, uint64(uint32(v2))+44, uint32(i32(78064)))
 			store32(mem, uint32(v2), uint32(i32(6)))
 			return
 		default:
 			if v0 != i32(3) {
 				store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-				store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+				store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 				store32(mem, uint32(v2), uint32(i32(6)))
 				return
 			}
@@ -66794,7 +66834,7 @@ l8:
 		return
 	}
 	store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-	store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+	store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 	store32(mem, uint32(v2), uint32(i32(6)))
 }
 func (m *Module) _read_place(v0, v1, v2 int32) int32 {
@@ -66990,7 +67030,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l8
 							default:
 								store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-								store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+								store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 								v0 = i32(6)
 								store32(mem, uint32(v2), uint32(i32(6)))
 								goto l8
@@ -67028,7 +67068,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 								goto l12
 							}
 							t18 := int32(load32(mem, uint64(uint32(v1))+28))
-							t19 := m._strcmp(t18, i32(56083))
+							t19 := m._strcmp(t18, i32(56141))
 							mem = m.memory
 							if t19 != 0 {
 								goto l12
@@ -67044,7 +67084,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 						}
 					l12:
 						store32(mem, uint64(uint32(v2))+48, uint32(i32(16)))
-						store32(mem, uint64(uint32(v2))+44, uint32(i32(77968)))
+						store32(mem, uint64(uint32(v2))+44, uint32(i32(78032)))
 						v0 = i32(6)
 						store32(mem, uint32(v2), uint32(i32(6)))
 						v1 = i32(0)
@@ -67072,7 +67112,7 @@ func (m *Module) _rlk_decode_native(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
-			t5 := m._rlk_reply_denies(t4, i32(73547))
+			t5 := m._rlk_reply_denies(t4, i32(73605))
 			mem = m.memory
 			if t5 == 0 {
 				goto l2
@@ -67114,7 +67154,7 @@ func (m *Module) _rlk_target_of(v0, v1 int32) {
 	t5 := v0
 	t6 := v1
 	v3 = t4
-	p7 := i32(74866)
+	p7 := i32(74924)
 	if v3 != 0 {
 		p7 = t6 + v3<<6 + i32(8182)
 	}
@@ -67168,7 +67208,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 	v8 = t3
 	_rlk_socket_prepare()
 	mem = m.memory
-	store32(mem, uint32(v5+i32(91032)), uint32(i32(0)))
+	store32(mem, uint32(v5+i32(91096)), uint32(i32(0)))
 	{
 		{
 			t4 := int32(load32(mem, uint32(v8)))
@@ -67186,7 +67226,7 @@ func (m *Module) _rlk_dial(v0, v1, v2, v3 int32) int32 {
 		v5 = t6
 	}
 l1:
-	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+	t7 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 	v7 = t7
 	v6 = i32(0)
 	memory_zero(mem, uint32(v2), uint32(i32(228)))
@@ -67281,7 +67321,7 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 			if v2 == 0 {
 				goto l0
 			}
-			t1 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+			t1 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 			v0 = t1
 			t2 := _rlk_errno_code(v0)
 			mem = m.memory
@@ -67328,14 +67368,14 @@ func (m *Module) _rlk_dial_done(v0, v1, v2, v3, v4 int32) int32 {
 				t9 := int32(load32(mem, uint32(v9)))
 				store32(mem, uint32(v9), uint32(t9+i32(1)))
 				t10 := int32(load32(mem, uint64(uint32(v7))+40))
-				m._rlk_trace(t10, i32(50827), i32(0))
+				m._rlk_trace(t10, i32(50885), i32(0))
 				mem = m.memory
 				goto l7
 			case 1:
 				t11 := int32(load32(mem, uint64(uint32(v7))+40))
 				v9 = t11
 				store32(mem, uint64(uint32(v5))+16, uint32(v5+i32(48)))
-				m._rlk_trace(v9, i32(50127), v5+i32(16))
+				m._rlk_trace(v9, i32(50185), v5+i32(16))
 				mem = m.memory
 				m._rlk_warn_of_tls_files(v7, v5+i32(48))
 				mem = m.memory
@@ -67364,8 +67404,8 @@ l4:
 func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	var v3 int32
 	mem := m.memory
-	store32(mem, uint64(uint32(v2))+4, uint32(i32(59883)))
-	store32(mem, uint32(v2), uint32(i32(54584)))
+	store32(mem, uint64(uint32(v2))+4, uint32(i32(59941)))
+	store32(mem, uint32(v2), uint32(i32(54642)))
 	v3 = i32(2)
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
@@ -67373,7 +67413,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56113)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(56171)))
 		t2 := int32(load32(mem, uint64(uint32(v0))+4))
 		t3 := v2
 		v3 = t2
@@ -67389,7 +67429,7 @@ func (m *Module) _rlk_dial_hello_args(v0, v1, v2 int32) int32 {
 	}
 l0:
 	v2 = v2 + v3<<2
-	store32(mem, uint32(v2), uint32(i32(56510)))
+	store32(mem, uint32(v2), uint32(i32(56568)))
 	store32(mem, uint32(v2+i32(4)), uint32(v1))
 	return v3 + i32(2)
 }
@@ -67400,7 +67440,7 @@ func (m *Module) _rlk_dial_auth_args(v0, v1 int32) int32 {
 		t0 := int32(load32(mem, uint64(uint32(v0))+8))
 		t1 := int32(mem[uint32(t0)])
 		if t1 != 0 {
-			store32(mem, uint32(v1), uint32(i32(56113)))
+			store32(mem, uint32(v1), uint32(i32(56171)))
 			v2 = i32(1)
 			{
 				t2 := int32(load32(mem, uint64(uint32(v0))+4))
@@ -67431,7 +67471,7 @@ func (m *Module) _rlk_dial_lacks_hello(v0 int32) int32 {
 		t1 := int32(load32(m.memory, uint64(uint32(v0))+28))
 		v2 = t1
 		v3 = i32(0)
-		v0 = i32(78064)
+		v0 = i32(78128)
 	l1:
 		{
 			t2 := int32(load32(m.memory, uint32(v0)))
@@ -67486,7 +67526,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_server_error_quote(v5+i32(24), v8, v0+i32(24))
 			mem = m.memory
-			v1 = i32(74866)
+			v1 = i32(74924)
 			v6 = i32(27567)
 			goto l1
 		}
@@ -67498,16 +67538,16 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			}
 			m._rlk_node_error_of_tls(v5+i32(24), v2+i32(24))
 			mem = m.memory
-			p7 := i32(54108)
+			p7 := i32(54166)
 			if v3 != 0 {
 				p7 = i32(27567)
 			}
 			v6 = p7
-			v1 = i32(74866)
+			v1 = i32(74924)
 			goto l1
 		}
 	l2:
-		p8 := i32(50202)
+		p8 := i32(50260)
 		if v7 != 0 {
 			p8 = v8
 		}
@@ -67580,13 +67620,13 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 			if t19 != 0 {
 				goto l4
 			}
-			v1 = i32(63968)
+			v1 = i32(64026)
 			if v8&i32(255) == 0 {
 				goto l8
 			}
 		}
 	l4:
-		v1 = i32(74866)
+		v1 = i32(74924)
 	l8:
 		if v6 != i32(4) {
 			goto l10
@@ -67598,7 +67638,7 @@ func (m *Module) _rlk_dial_lost(v0, v1, v2, v3, v4 int32) {
 		t20 := int32(mem[uint32(v2+i32(28))])
 		p21 := i32(27567)
 		if t20 != 0 {
-			p21 = i32(54108)
+			p21 = i32(54166)
 		}
 		v6 = p21
 	}
@@ -67721,7 +67761,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v0) >= uint32(i32(5)) {
 				goto l1
 			}
-			t2 := int32(load32(mem, uint32(v0<<2+i32(78180))))
+			t2 := int32(load32(mem, uint32(v0<<2+i32(78244))))
 			return t2
 		}
 	l0:
@@ -67736,7 +67776,7 @@ func (m *Module) _rlk_wire_script(v0 int32) int32 {
 			if uint32(v2) >= uint32(i32(6)) {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2<<2+i32(78200))))
+			t5 := int32(load32(mem, uint32(v2<<2+i32(78264))))
 			return t5
 		}
 	l2:
@@ -68258,7 +68298,7 @@ func (m *Module) _rlk_encode_get(v0, v1, v2 int32) {
 	mem := m.memory
 	memory_zero(mem, uint32(v3+i32(28)), uint32(i32(384)))
 	store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-	store32(mem, uint64(uint32(v3))+20, uint32(i32(54063)))
+	store32(mem, uint64(uint32(v3))+20, uint32(i32(54121)))
 	store32(mem, uint64(uint32(v3))+16, uint32(v2))
 	store32(mem, uint64(uint32(v3))+12, uint32(i32(1)))
 	t1 := m._strlen(v1)
@@ -68352,13 +68392,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(t5))+108, uint32(p4))
 			t7 := v3
-			p6 := i32(56066)
+			p6 := i32(56124)
 			if v5 != 0 {
-				p6 = i32(58521)
+				p6 = i32(58579)
 			}
 			store32(mem, uint64(uint32(t7))+20, uint32(p6))
 			t8 := v3 + i32(112)
-			v6 = i32(81264) + v4<<4
+			v6 = i32(81328) + v4<<4
 			p9 := v6
 			if v5 != 0 {
 				p9 = v6 + i32(4)
@@ -68592,9 +68632,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				v2 = v3 + i32(8) + v2<<2
 				t53 := int32(load32(mem, uint32(v1)))
 				t55 := v2 + i32(12)
-				p54 := i32(63914)
+				p54 := i32(63972)
 				if t53 == i32(2) {
-					p54 = i32(61690)
+					p54 = i32(61748)
 				}
 				store32(mem, uint32(t55), uint32(p54))
 				store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -68621,25 +68661,25 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				t59 := int32(mem[uint64(uint32(v1))+57])
 				if t59 != i32(2) {
 					store32(mem, uint64(uint32(v3))+8, uint32(i32(1)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(56450)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(56508)))
 					v2 = i32(4)
 					v6 = i32(0)
 					goto l25
 				}
-				store32(mem, uint32(v3+i32(24)), uint32(i32(52786)))
+				store32(mem, uint32(v3+i32(24)), uint32(i32(52844)))
 				store64(mem, uint32(v3+i32(112)), uint64(i64(0x400000004)))
-				store32(mem, uint32(v3+i32(28)), uint32(i32(56500)))
+				store32(mem, uint32(v3+i32(28)), uint32(i32(56558)))
 				store32(mem, uint32(v3+i32(32)), uint32(i32(42153)))
 				v2 = i32(6)
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(6)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54045)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54103)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(4)))
 				v6 = i32(3)
 				goto l25
 			case 0:
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(4)))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54935)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54993)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(2)))
 				t60 := int32(load32(mem, uint64(uint32(v11))+64))
 				v2 = t60
@@ -68649,15 +68689,15 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 				store32(mem, uint32(v3+i32(24)), uint32(v11+i32(68)))
 				t61 := int32(load32(mem, uint64(uint32(v1))+8))
 				store32(mem, uint32(v3+i32(28)), uint32(t61))
-				store32(mem, uint32(v3+i32(32)), uint32(i32(52508)))
-				store32(mem, uint32(v3+i32(36)), uint32(i32(52505)))
+				store32(mem, uint32(v3+i32(32)), uint32(i32(52566)))
+				store32(mem, uint32(v3+i32(36)), uint32(i32(52563)))
 				store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
 				t62 := int32(load32(mem, uint64(uint32(v11))+64))
 				store32(mem, uint32(v3+i32(112)), uint32(t62))
 				store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
 				t63 := int32(load32(mem, uint64(uint32(v1))+12))
 				store32(mem, uint32(v3+i32(116)), uint32(t63))
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54052)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54110)))
 				store32(mem, uint64(uint32(v3))+8, uint32(i32(5)))
 				store32(mem, uint64(uint32(v3))+340, uint32(i32(1)))
 				t64 := int64(load32(mem, uint64(uint32(v1))+16))
@@ -68749,7 +68789,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			store32(mem, uint32(v3+i32(8)+v6<<2+i32(100)), uint32(v2))
 			goto l33
 		}
-		m.___assert_fail(i32(42114), i32(51719), i32(518), i32(47746))
+		m.___assert_fail(i32(42114), i32(51777), i32(518), i32(47804))
 		mem = m.memory
 		panic("unreachable")
 	l19:
@@ -68762,13 +68802,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 		}
 		store32(mem, uint64(uint32(t78))+108, uint32(p77))
 		t80 := v3
-		p79 := i32(56066)
+		p79 := i32(56124)
 		if v5 != 0 {
-			p79 = i32(58521)
+			p79 = i32(58579)
 		}
 		store32(mem, uint64(uint32(t80))+20, uint32(p79))
 		t81 := v3 + i32(112)
-		v6 = i32(81264) + v4<<4
+		v6 = i32(81328) + v4<<4
 		p82 := v6
 		if v5 != 0 {
 			p82 = v6 + i32(4)
@@ -68797,7 +68837,7 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 			t86 := int64(load64(mem, uint64(uint32(v1))+24))
 			p87 := i32(0)
 			if t86 != i64(0) {
-				p87 = i32(47800)
+				p87 = i32(47858)
 			}
 			p88 := i32(0)
 			if v4 != 0 {
@@ -69230,13 +69270,13 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 								t169 := int32(load32(mem, uint32(v1)))
 								t170 := v11 + i32(12)
 								v10 = t169
-								p171 := i32(63914)
+								p171 := i32(63972)
 								if v10 == i32(3) {
-									p171 = i32(59883)
+									p171 = i32(59941)
 								}
 								p172 := p171
 								if v10 == i32(2) {
-									p172 = i32(61690)
+									p172 = i32(61748)
 								}
 								store32(mem, uint32(t170), uint32(p172))
 								store32(mem, uint32(v11+i32(100)), uint32(i32(1)))
@@ -69271,9 +69311,9 @@ func (m *Module) _rlk_encode(v0, v1, v2 int32) int32 {
 						}
 						v2 = v3 + i32(8) + v14<<2
 						t157 := v2 + i32(12)
-						p156 := i32(63914)
+						p156 := i32(63972)
 						if v13 == i32(2) {
-							p156 = i32(61690)
+							p156 = i32(61748)
 						}
 						store32(mem, uint32(t157), uint32(p156))
 						store32(mem, uint32(v2+i32(100)), uint32(i32(1)))
@@ -69436,7 +69476,7 @@ l75:
 				goto l76
 			}
 			store32(mem, uint64(uint32(v3))+108, uint32(i32(3)))
-			store32(mem, uint64(uint32(v3))+20, uint32(i32(54052)))
+			store32(mem, uint64(uint32(v3))+20, uint32(i32(54110)))
 			store32(mem, uint64(uint32(v3))+12, uint32(v11))
 			t197 := m._strlen(v6)
 			mem = m.memory
@@ -69445,14 +69485,14 @@ l75:
 			store32(mem, uint32(v3+i32(116)), uint32(i32(13)))
 			store32(mem, uint32(v3+i32(28)), uint32(i32(42160)))
 			t199 := v3 + i32(32)
-			p198 := i32(52508)
+			p198 := i32(52566)
 			if v11 != 0 {
-				p198 = i32(52502)
+				p198 = i32(52560)
 			}
 			store32(mem, uint32(t199), uint32(p198))
 			store64(mem, uint32(v3+i32(120)), uint64(i64(0x200000002)))
-			store32(mem, uint32(v3+i32(36)), uint32(i32(52505)))
-			store32(mem, uint32(v3+i32(40)), uint32(i32(61690)))
+			store32(mem, uint32(v3+i32(36)), uint32(i32(52563)))
+			store32(mem, uint32(v3+i32(40)), uint32(i32(61748)))
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(6)))
 			v2 = i32(1)
 			v6 = i32(5)
@@ -69466,13 +69506,13 @@ l75:
 		}
 		store32(mem, uint64(uint32(t201))+108, uint32(p200))
 		t203 := v3
-		p202 := i32(56066)
+		p202 := i32(56124)
 		if v5 != 0 {
-			p202 = i32(58521)
+			p202 = i32(58579)
 		}
 		store32(mem, uint64(uint32(t203))+20, uint32(p202))
 		t204 := v3 + i32(112)
-		v10 = i32(81264) + v4<<4
+		v10 = i32(81328) + v4<<4
 		p205 := v10
 		if v5 != 0 {
 			p205 = v10 + i32(4)
@@ -69521,7 +69561,7 @@ l75:
 		v6 = v10 << 2
 		v13 = t213 + v6
 		store32(mem, uint32(v13), uint32(i32(42160)))
-		store32(mem, uint32(v13+i32(4)), uint32(i32(61690)))
+		store32(mem, uint32(v13+i32(4)), uint32(i32(61748)))
 		store64(mem, uint32(v3+i32(8)+v6+i32(100)), uint64(i64(0x10000000d)))
 		t214 := v3
 		v6 = v10 + i32(2)
@@ -69623,40 +69663,40 @@ func (m *Module) _add_ticket(v0, v1 int32) {
 	t19 := int32(load32(mem, uint64(uint32(t18))+8))
 	t20 := v0 + i32(391)
 	v2 = t19
-	t21 := int32(mem[uint32(v2&i32(15)+i32(78160))])
+	t21 := int32(mem[uint32(v2&i32(15)+i32(78224))])
 	mem[uint32(t20)] = byte(t21)
-	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78160))])
+	t22 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78224))])
 	mem[uint32(v0+i32(384))] = byte(t22)
-	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78160))])
+	t23 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(390))] = byte(t23)
-	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78160))])
+	t24 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(389))] = byte(t24)
-	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78160))])
+	t25 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(388))] = byte(t25)
-	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78160))])
+	t26 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(387))] = byte(t26)
-	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78160))])
+	t27 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(386))] = byte(t27)
-	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78160))])
+	t28 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(385))] = byte(t28)
 	t29 := int32(load32(mem, uint32(v1+i32(40))))
 	t30 := v0 + i32(399)
 	v2 = t29
-	t31 := int32(mem[uint32(v2&i32(15)+i32(78160))])
+	t31 := int32(mem[uint32(v2&i32(15)+i32(78224))])
 	mem[uint32(t30)] = byte(t31)
-	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78160))])
+	t32 := int32(mem[uint32(int32(uint32(v2)>>28)+i32(78224))])
 	mem[uint32(v0+i32(392))] = byte(t32)
-	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78160))])
+	t33 := int32(mem[uint32(int32(uint32(v2)>>4)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(398))] = byte(t33)
-	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78160))])
+	t34 := int32(mem[uint32(int32(uint32(v2)>>8)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(397))] = byte(t34)
-	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78160))])
+	t35 := int32(mem[uint32(int32(uint32(v2)>>12)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(396))] = byte(t35)
-	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78160))])
+	t36 := int32(mem[uint32(int32(uint32(v2)>>16)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(395))] = byte(t36)
-	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78160))])
+	t37 := int32(mem[uint32(int32(uint32(v2)>>20)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(394))] = byte(t37)
-	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78160))])
+	t38 := int32(mem[uint32(int32(uint32(v2)>>24)&i32(15)+i32(78224))])
 	mem[uint32(v0+i32(393))] = byte(t38)
 	v2 = v0 + i32(336)
 	{
@@ -69772,21 +69812,21 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	v3 = i32(0)
 	mem := m.memory
-	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78120))
+	t1 := int64(load64(mem, uint64(uint32(i32(0)))+78184))
 	store64(mem, uint32(v2+i32(48)+i32(24)), uint64(t1))
-	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78112))
+	t2 := int64(load64(mem, uint64(uint32(i32(0)))+78176))
 	store64(mem, uint32(v2+i32(48)+i32(16)), uint64(t2))
-	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78104))
+	t3 := int64(load64(mem, uint64(uint32(i32(0)))+78168))
 	store64(mem, uint64(uint32(v2))+56, uint64(t3))
-	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78096))
+	t4 := int64(load64(mem, uint64(uint32(i32(0)))+78160))
 	store64(mem, uint64(uint32(v2))+48, uint64(t4))
-	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78152))
+	t5 := int64(load64(mem, uint64(uint32(i32(0)))+78216))
 	store64(mem, uint32(v2+i32(16)+i32(24)), uint64(t5))
-	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78144))
+	t6 := int64(load64(mem, uint64(uint32(i32(0)))+78208))
 	store64(mem, uint32(v2+i32(16)+i32(16)), uint64(t6))
-	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78136))
+	t7 := int64(load64(mem, uint64(uint32(i32(0)))+78200))
 	store64(mem, uint64(uint32(v2))+24, uint64(t7))
-	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78128))
+	t8 := int64(load64(mem, uint64(uint32(i32(0)))+78192))
 	store64(mem, uint64(uint32(v2))+16, uint64(t8))
 	{
 		t9 := int32(mem[uint64(uint32(v1))+54])
@@ -69819,15 +69859,15 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 		default:
 			goto l0
 		case 0, 2:
-			store32(mem, uint64(uint32(v2))+64, uint32(i32(52505)))
-			v6 = i32(52508)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(52508)))
+			store32(mem, uint64(uint32(v2))+64, uint32(i32(52563)))
+			v6 = i32(52566)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(52566)))
 			v3 = i32(5)
 			goto l5
 		case 1:
-			v6 = i32(54548)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54548)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(52505)))
+			v6 = i32(54606)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(54606)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(52563)))
 			t15 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t15))
 			t16 := int32(load32(mem, uint64(uint32(v1))+20))
@@ -69841,9 +69881,9 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			v3 = i32(6)
 			goto l5
 		case 4:
-			v6 = i32(54548)
-			store32(mem, uint64(uint32(v2))+60, uint32(i32(54548)))
-			store32(mem, uint64(uint32(v2))+68, uint32(i32(54074)))
+			v6 = i32(54606)
+			store32(mem, uint64(uint32(v2))+60, uint32(i32(54606)))
+			store32(mem, uint64(uint32(v2))+68, uint32(i32(54132)))
 			t19 := int32(load32(mem, uint64(uint32(v1))+8))
 			store32(mem, uint64(uint32(v2))+64, uint32(t19))
 			v3 = i32(6)
@@ -69860,7 +69900,7 @@ func (m *Module) _rlk_encode_native(v0, v1 int32) int32 {
 			if t21 != i32(1) {
 				goto l6
 			}
-			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54063)))
+			store32(mem, uint32(v2+i32(48)+v7<<2), uint32(i32(54121)))
 			v7 = v3 + i32(2)
 		}
 	l6:
@@ -70003,16 +70043,16 @@ func (m *Module) _rlk_group_name_master(v0, v1 int32) {
 		v3 = t6
 		store32(mem, uint32(v2+i32(16)), uint32(v2+i32(24)|i32(4)))
 		t8 := v2
-		p7 := i32(74866)
+		p7 := i32(74924)
 		if v0 == i32(63) {
-			p7 = i32(74306)
+			p7 = i32(74364)
 		}
 		store32(mem, uint32(t8), uint32(p7))
 		store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 		t10 := v2
-		p9 := i32(74866)
+		p9 := i32(74924)
 		if uint32(v3) > uint32(i32(48)) {
-			p9 = i32(65716)
+			p9 = i32(65774)
 		}
 		store32(mem, uint64(uint32(t10))+12, uint32(p9))
 		store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(224)))
@@ -70244,7 +70284,7 @@ l7:
 			store32(mem, uint64(uint32(v3))+8, uint32(i32(64)))
 			store32(mem, uint64(uint32(v3))+4, uint32(v8))
 			store32(mem, uint32(v3), uint32(v7))
-			m._rlk_node_error_set(v2, i32(58), i32(51289), v3)
+			m._rlk_node_error_set(v2, i32(58), i32(51347), v3)
 			mem = m.memory
 			goto l12
 		}
@@ -70299,7 +70339,7 @@ l7:
 								if !(t45 == 0) {
 									goto l18
 								}
-								v0 = i32(47191)
+								v0 = i32(47249)
 								goto l19
 							}
 						l18:
@@ -70358,7 +70398,7 @@ l7:
 	l23:
 		store32(mem, uint64(uint32(v3))+32, uint32(v13))
 		t53 := v3
-		p52 := i32(46404)
+		p52 := i32(46462)
 		if v13 == i32(1) {
 			p52 = i32(33085)
 		}
@@ -70393,7 +70433,7 @@ func (m *Module) _add_witness(v0, v1 int32) {
 	}
 l0:
 	v3 = v0 + i32(4)
-	_ = m._rlk_append(v3, i32(192), i32(0xe666), i32(0))
+	_ = m._rlk_append(v3, i32(192), i32(59040), i32(0))
 	mem = m.memory
 	t6 := int32(load32(mem, uint32(v1+i32(300))))
 	m._rlk_address_show(v2+i32(32), v1+i32(44), t6)
@@ -70405,16 +70445,16 @@ l0:
 	v4 = t8
 	store32(mem, uint32(v2+i32(16)), uint32(v1+i32(576)))
 	t10 := v2
-	p9 := i32(74866)
+	p9 := i32(74924)
 	if v0 == i32(63) {
-		p9 = i32(74306)
+		p9 = i32(74364)
 	}
 	store32(mem, uint32(t10), uint32(p9))
 	store32(mem, uint64(uint32(v2))+4, uint32(i32(48)))
 	t12 := v2
-	p11 := i32(74866)
+	p11 := i32(74924)
 	if uint32(v4) > uint32(i32(48)) {
-		p11 = i32(65716)
+		p11 = i32(65774)
 	}
 	store32(mem, uint64(uint32(t12))+12, uint32(p11))
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(32)))
@@ -70632,7 +70672,7 @@ l24:
 				if v5 != i32(0) {
 					p42 = 1
 				}
-				m._rlk_group_init(t39, t40, i32(78224), t41, p42)
+				m._rlk_group_init(t39, t40, i32(78288), t41, p42)
 				mem = m.memory
 				store32(mem, uint64(uint32(v6))+3780, uint32(v0))
 				t43 := int32(load32(mem, uint64(uint32(v0))+324))
@@ -70956,7 +70996,7 @@ func (m *Module) _warn_of_url(v0, v1 int32) {
 			t10 := int32(load32(mem, uint32(v0+i32(36))))
 			store32(mem, uint64(uint32(v2))+4, uint32(t10))
 			store32(mem, uint32(v2), uint32(v3))
-			m._rlk_warn(v4, i32(9), v5, v3, i32(49279), v2)
+			m._rlk_warn(v4, i32(9), v5, v3, i32(49337), v2)
 			mem = m.memory
 			goto l8
 		}
@@ -71128,7 +71168,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 		if uint32(t2) > uint32(i32(1)) {
 			goto l0
 		}
-		v2 = i32(73186)
+		v2 = i32(73244)
 		t3 := int32(mem[uint32(v1)])
 		v3 = t3
 		if v3 == 0 {
@@ -71176,7 +71216,7 @@ func (m *Module) _rlk_hash_tag_check(v0, v1 int32) int32 {
 			}
 		l2:
 		}
-		p11 := i32(73186)
+		p11 := i32(73244)
 		if uint32(v1) > uint32(v0+i32(1)) {
 			p11 = i32(0)
 		}
@@ -71191,7 +71231,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 	v5 = t0 - i32(16)
 	m.___stack_pointer = v5
 	v6 = i32(0)
-	v7 = i32(74866)
+	v7 = i32(74924)
 	mem := m.memory
 	{
 		{
@@ -71258,7 +71298,7 @@ func (m *Module) _rlk_hash_tag_init(v0, v1, v2, v3, v4 int32) {
 			}
 		}
 	l2:
-		t10 := int32(load32(mem, uint32(v2<<2+i32(78252))))
+		t10 := int32(load32(mem, uint32(v2<<2+i32(78316))))
 		v7 = t10
 		v8 = v7
 	}
@@ -71567,9 +71607,9 @@ func (m *Module) _rlk_group_find_missing(v0, v1 int32) {
 					store32(mem, uint64(uint32(v2))+4, uint32(v14))
 					t15 := int32(mem[uint64(uint32(v2))+16])
 					t17 := v2
-					p16 := i32(74866)
+					p16 := i32(74924)
 					if t15 != 0 {
-						p16 = i32(74657)
+						p16 = i32(74715)
 					}
 					store32(mem, uint32(t17), uint32(p16))
 					_ = m._rlk_append(v8, i32(328), i32(34875), v2)
@@ -71981,8 +72021,8 @@ func (m *Module) _rlk_term_record_identify(v0 int32) {
 			goto l0
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v1))+12, uint32(i32(54296)))
-		store32(mem, uint64(uint32(v1))+8, uint32(i32(54330)))
+		store32(mem, uint64(uint32(v1))+12, uint32(i32(54354)))
+		store32(mem, uint64(uint32(v1))+8, uint32(i32(54388)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v1+i32(8), i32(0))
 	}
 l0:
@@ -72102,15 +72142,15 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		_ = m._snprintf(v2+i32(304), i32(1078), i32(41325), v2+i32(80))
 		mem = m.memory
 		store32(mem, uint32(v0+i32(10060)), uint32(v1))
-		t9 := int32(load32(mem, uint64(uint32(i32(81264)))+320))
+		t9 := int32(load32(mem, uint64(uint32(i32(81328)))+320))
 		store32(mem, uint64(uint32(v2))+92, uint32(t9))
-		store32(mem, uint64(uint32(v2))+88, uint32(i32(56066)))
+		store32(mem, uint64(uint32(v2))+88, uint32(i32(56124)))
 		t10 := int32(load32(mem, uint64(uint32(v2))+1384))
 		store32(mem, uint64(uint32(v2))+104, uint32(t10))
 		t11 := int64(load64(mem, uint64(uint32(v2))+1408))
 		store64(mem, uint64(uint32(v2))+64, uint64(t11))
 		store32(mem, uint64(uint32(v2))+100, uint32(v2+i32(304)))
-		store32(mem, uint64(uint32(v2))+96, uint32(i32(61690)))
+		store32(mem, uint64(uint32(v2))+96, uint32(i32(61748)))
 		_ = m._snprintf(v2+i32(176), i32(24), i32(27231), v2+i32(64))
 		mem = m.memory
 		t13 := int64(load64(mem, uint64(uint32(v2))+136))
@@ -72125,9 +72165,9 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		t16 := int64(load64(mem, uint64(uint32(v2))+144))
 		store64(mem, uint64(uint32(v2))+32, uint64(t16))
 		t18 := v2
-		p17 := i32(63914)
+		p17 := i32(63972)
 		if v1 != 0 {
-			p17 = i32(61690)
+			p17 = i32(61748)
 		}
 		store32(mem, uint64(uint32(t18))+116, uint32(p17))
 		v1 = v2 + i32(224)
@@ -72148,9 +72188,9 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 		store32(mem, uint64(uint32(v2))+128, uint32(v1))
 		t24 := int32(mem[uint64(uint32(v2))+168])
 		t26 := v2
-		p25 := i32(63914)
+		p25 := i32(63972)
 		if t24 != 0 {
-			p25 = i32(61690)
+			p25 = i32(61748)
 		}
 		store32(mem, uint64(uint32(t26))+132, uint32(p25))
 		m._rlk_link_ask(v0, i32(119), i32(12), v2+i32(88), i32(0))
@@ -72160,8 +72200,8 @@ func (m *Module) _rlk_term_record_write(v0, v1 int32) {
 			goto l1
 		}
 		store32(mem, uint32(v0+i32(10064)), uint32(i32(118)))
-		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54296)))
-		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54330)))
+		store32(mem, uint64(uint32(v2))+1564, uint32(i32(54354)))
+		store32(mem, uint64(uint32(v2))+1560, uint32(i32(54388)))
 		m._rlk_link_ask(v0, i32(111), i32(2), v2+i32(1560), i32(0))
 	}
 l1:
@@ -72261,7 +72301,7 @@ func (m *Module) _rlk_term_record_check(v0 int32) {
 	m.___stack_pointer = v1
 	mem := m.memory
 	store32(mem, uint64(uint32(v1))+12, uint32(i32(40924)))
-	store32(mem, uint64(uint32(v1))+8, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+8, uint32(i32(54724)))
 	t1 := int32(load32(mem, uint32(v0)))
 	m._rlk_encode_args(t1+i32(48), i32(2), v1+i32(8), i32(0))
 	mem = m.memory
@@ -72331,7 +72371,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_wire_is_error(t6, i32(58149))
+					t7 := m._rlk_wire_is_error(t6, i32(58207))
 					mem = m.memory
 					v1 = t7 ^ i32(1)
 					goto l3
@@ -72348,7 +72388,7 @@ func (m *Module) _on_read(v0, v1, v2 int32) {
 			t9 := int32(mem[uint32(v0+i32(10056))])
 			store32(mem, uint64(uint32(v3))+8, uint32(t9))
 			store64(mem, uint32(v3), uint64(v7))
-			_ = m._snprintf(v3+i32(16), i32(48), i32(51280), v3)
+			_ = m._snprintf(v3+i32(16), i32(48), i32(51338), v3)
 			if v6 != 0 {
 				goto l4
 			}
@@ -72385,7 +72425,7 @@ func (m *Module) _rlk_read_sentinel_id(v0, v1 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
 		memory_copy(mem, uint32(v0), uint32(t2), uint32(v3))
 		mem[uint32(v0+v3)] = byte(i32(0))
-		t3 := m._strspn(v0, i32(52100))
+		t3 := m._strspn(v0, i32(52158))
 		var p4 int32
 		if t3 == v3 {
 			p4 = 1
@@ -72423,7 +72463,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 						goto l2
 					}
 					t6 := int32(load32(mem, uint64(uint32(v5))+28))
-					t7 := m._memcmp(t6, i32(49769), i32(5))
+					t7 := m._memcmp(t6, i32(49827), i32(5))
 					mem = m.memory
 					if t7 != 0 {
 						goto l2
@@ -72448,7 +72488,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 				}
 			l3:
 				v6 = i32(0)
-				v7 = i32(74866)
+				v7 = i32(74924)
 			l4:
 				if uint32(v2) >= uint32(i32(2)) {
 					v4 = i32(1)
@@ -72589,7 +72629,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l22:
 											v5 = i32(0)
-											v6 = i32(74866)
+											v6 = i32(74924)
 										l23:
 											v3 = i32(1)
 										l28:
@@ -72629,7 +72669,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 											}
 										l26:
 											v4 = i32(0)
-											v3 = i32(74866)
+											v3 = i32(74924)
 										l27:
 											{
 												if uint32(v5+i32(-1)) > uint32(i32(254)) {
@@ -72637,7 +72677,7 @@ func (m *Module) _rlk_read_sentinel_master(v0, v1 int32) int32 {
 												}
 												memory_copy(mem, uint32(v7), uint32(v6), uint32(v5))
 												mem[uint32(v0+v5+i32(100))] = byte(i32(0))
-												t49 := m._strspn(v7, i32(73908))
+												t49 := m._strspn(v7, i32(73966))
 												mem = m.memory
 												if t49 != v5 {
 													goto l29
@@ -72805,8 +72845,8 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			goto l0
 		}
 		v5 = i32(0)
-		v4 = i32(74866)
-		v6 = i32(74866)
+		v4 = i32(74924)
+		v6 = i32(74924)
 		v7 = i32(0)
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+40))
@@ -72842,7 +72882,7 @@ func (m *Module) _rlk_read_sentinel_address(v0, v1 int32) int32 {
 			}
 			memory_copy(mem, uint32(v3), uint32(v6), uint32(v7))
 			mem[uint32(v0+v7+i32(100))] = byte(i32(0))
-			t13 := m._strspn(v3, i32(73908))
+			t13 := m._strspn(v3, i32(73966))
 			mem = m.memory
 			if t13 != v7 {
 				goto l3
@@ -72984,10 +73024,10 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 				l4:
 					v18 = i32(0)
-					v19 = i32(74866)
+					v19 = i32(74924)
 				l5:
 					v20 = i32(0)
-					v21 = i32(74866)
+					v21 = i32(74924)
 					{
 						if v15 != 0 {
 							goto l7
@@ -73037,7 +73077,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 					}
 					memory_copy(mem, uint32(v6), uint32(v19), uint32(v18))
 					mem[uint32(v3+i32(8)+v18+i32(44))] = byte(i32(0))
-					t28 := m._strspn(v6, i32(73908))
+					t28 := m._strspn(v6, i32(73966))
 					mem = m.memory
 					if t28 != v18 {
 						goto l2
@@ -73189,7 +73229,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 							goto l20
 						}
 						t52 := int32(load32(mem, uint64(uint32(v17))+28))
-						t53 := m._memcmp(t52, i32(49769), i32(5))
+						t53 := m._memcmp(t52, i32(49827), i32(5))
 						mem = m.memory
 						if t53 != 0 {
 							goto l20
@@ -73208,7 +73248,7 @@ func (m *Module) _rlk_read_sentinels(v0, v1, v2 int32) int32 {
 						t57 := int32(load32(mem, uint64(uint32(v4))+28))
 						memory_copy(mem, uint32(v3+i32(8)), uint32(t57), uint32(v16))
 						mem[uint32(v3+i32(8)+v16)] = byte(i32(0))
-						t58 := m._strspn(v3+i32(8), i32(52100))
+						t58 := m._strspn(v3+i32(8), i32(52158))
 						mem = m.memory
 						if t58 != v16 {
 							goto l13
@@ -73480,7 +73520,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 				}
 				memory_copy(mem, uint32(v4+i32(8)), uint32(v12), uint32(v16))
 				mem[uint32(v4+i32(8)+v16)] = byte(i32(0))
-				t53 := m._strspn(v4+i32(8), i32(52100))
+				t53 := m._strspn(v4+i32(8), i32(52158))
 				mem = m.memory
 				if t53 != v16 {
 					goto l2
@@ -73569,7 +73609,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							if v16 != i32(9) {
 								goto l6
 							}
-							t67 := m._memcmp(v3, i32(47181), i32(9))
+							t67 := m._memcmp(v3, i32(47239), i32(9))
 							mem = m.memory
 							if t67 == 0 {
 								goto l7
@@ -73737,7 +73777,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 							}
 							memory_copy(mem, uint32(v11), uint32(int32(v34)), uint32(v19))
 							mem[uint32(v4+i32(8)+v19+i32(304))] = byte(i32(0))
-							t102 := m._strspn(v11, i32(73908))
+							t102 := m._strspn(v11, i32(73966))
 							mem = m.memory
 							if t102 == v19 {
 								goto l16
@@ -73764,7 +73804,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 						}
 						memory_copy(mem, uint32(v10), uint32(v18), uint32(v15))
 						mem[uint32(v4+i32(8)+v15+i32(44))] = byte(i32(0))
-						t105 := m._strspn(v10, i32(73908))
+						t105 := m._strspn(v10, i32(73966))
 						mem = m.memory
 						v16 = t105
 						if v12 == 0 {
@@ -73895,7 +73935,7 @@ func (m *Module) _rlk_read_cluster_nodes(v0, v1, v2, v3 int32) int32 {
 								if v12 != i32(5) {
 									goto l26
 								}
-								t123 := m._memcmp(v21, i32(58619), i32(5))
+								t123 := m._memcmp(v21, i32(58677), i32(5))
 								mem = m.memory
 								if t123 != 0 {
 									goto l26
@@ -74168,7 +74208,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		{
 			t1 := int32(load32(mem, uint32(v0)))
 			v4 = t1
-			t2 := m._strcspn(v4, i32(74657))
+			t2 := m._strcspn(v4, i32(74715))
 			mem = m.memory
 			v5 = t2
 			if v5 != 0 {
@@ -74184,7 +74224,7 @@ func (m *Module) _rlk_url_next_host(v0, v1, v2 int32) int32 {
 		mem = m.memory
 		t4 := int32(load32(mem, uint32(v0)))
 		v5 = t4 + v5 + i32(1)
-		t5 := m._strcspn(v5, i32(74657))
+		t5 := m._strcspn(v5, i32(74715))
 		mem = m.memory
 		t6 := v0
 		t7 := v5
@@ -74209,7 +74249,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74657))
+		t1 := m._strcspn(v0, i32(74715))
 		mem = m.memory
 		v4 = t1
 		if v4 == 0 {
@@ -74224,7 +74264,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			t3 := v3
 			v0 = v0 + v4 + i32(1)
-			t4 := m._strcspn(v0, i32(74657))
+			t4 := m._strcspn(v0, i32(74715))
 			mem = m.memory
 			v4 = t4
 			store32(mem, uint64(uint32(t3))+300, uint32(v4))
@@ -74250,7 +74290,7 @@ func (m *Module) _rlk_url_lists_host(v0, v1, v2 int32) int32 {
 			}
 		l2:
 			v0 = v0 + v4 + i32(1)
-			t9 := m._strcspn(v0, i32(74657))
+			t9 := m._strcspn(v0, i32(74715))
 			mem = m.memory
 			v4 = t9
 			if v4 != 0 {
@@ -74287,7 +74327,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 	l2:
 		{
 			{
-				t4 := m._strcspn(v0, i32(74657))
+				t4 := m._strcspn(v0, i32(74715))
 				mem = m.memory
 				v3 = t4
 				if v3 != 0 {
@@ -74303,7 +74343,7 @@ func (m *Module) _rlk_url_same_group(v0, v1 int32) int32 {
 			mem = m.memory
 			t6 := v2
 			v0 = v0 + v3 + i32(1)
-			t7 := m._strcspn(v0, i32(74657))
+			t7 := m._strcspn(v0, i32(74715))
 			mem = m.memory
 			v5 = t7
 			store32(mem, uint64(uint32(t6))+300, uint32(v5))
@@ -74360,7 +74400,7 @@ func (m *Module) _has_three_hosts(v0 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 + i32(1680)
-		t1 := m._strcspn(v0, i32(74657))
+		t1 := m._strcspn(v0, i32(74715))
 		mem = m.memory
 		v2 = t1
 		if v2 != 0 {
@@ -74380,7 +74420,7 @@ l2:
 		mem = m.memory
 		t3 := v1
 		v0 = v0 + v2 + i32(1)
-		t4 := m._strcspn(v0, i32(74657))
+		t4 := m._strcspn(v0, i32(74715))
 		mem = m.memory
 		v2 = t4
 		store32(mem, uint64(uint32(t3))+300, uint32(v2))
@@ -74394,7 +74434,7 @@ l2:
 		}
 		v3 = v3 + i32(1)
 		v0 = v0 + v2 + i32(1)
-		t7 := m._strcspn(v0, i32(74657))
+		t7 := m._strcspn(v0, i32(74715))
 		mem = m.memory
 		v2 = t7
 		if v2 != 0 {
@@ -74425,7 +74465,7 @@ func (m *Module) _rlk_url_set_voter(v0, v1 int32) {
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(mem, uint32(v1<<2+i32(78264))))
+		t2 := int32(load32(mem, uint32(v1<<2+i32(78328))))
 		v3 = t2
 	}
 l1:
@@ -74433,7 +74473,7 @@ l1:
 	v1 = v0 + i32(4)
 	{
 		v4 = v0 + i32(1680)
-		t3 := m._strcspn(v4, i32(74657))
+		t3 := m._strcspn(v4, i32(74715))
 		mem = m.memory
 		v5 = t3
 		if v5 == 0 {
@@ -74445,7 +74485,7 @@ l1:
 		mem = m.memory
 		t5 := v2
 		v5 = v0 + v5 + i32(1681)
-		t6 := m._strcspn(v5, i32(74657))
+		t6 := m._strcspn(v5, i32(74715))
 		mem = m.memory
 		store32(mem, uint64(uint32(t5))+52, uint32(t6))
 		store32(mem, uint64(uint32(v2))+48, uint32(v5))
@@ -74471,19 +74511,19 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 	m.___stack_pointer = v2
 	mem := m.memory
 	store32(mem, uint64(uint32(v2))+52, uint32(v1))
-	t1 := m._strcspn(v1, i32(73988))
+	t1 := m._strcspn(v1, i32(74046))
 	mem = m.memory
 	t2 := m._strchr(v1+t1, i32(64))
 	mem = m.memory
 	v3 = t2
-	t3 := m._strstr(v1, i32(51950))
+	t3 := m._strstr(v1, i32(52008))
 	mem = m.memory
 	v4 = t3
 	{
 		if v3 == 0 {
 			goto l0
 		}
-		v5 = i32(61733)
+		v5 = i32(61791)
 		if v4 == 0 {
 			goto l1
 		}
@@ -74491,35 +74531,35 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l0:
-		t4 := m._strcspn(v1, i32(73976))
+		t4 := m._strcspn(v1, i32(74034))
 		mem = m.memory
 		t5 := v1
 		v4 = t4
 		v5 = t5 + v4
 		{
-			t6 := m._strcspn(v5, i32(73977))
+			t6 := m._strcspn(v5, i32(74035))
 			mem = m.memory
 			v3 = v5 + t6
 			t7 := int32(mem[uint32(v3)])
 			if t7 != i32(64) {
 				goto l2
 			}
-			v5 = i32(58314)
-			t8 := m._strcspn(v1, i32(65767))
+			v5 = i32(58372)
+			t8 := m._strcspn(v1, i32(65825))
 			mem = m.memory
 			if uint32(t8) < uint32(v4) {
 				goto l1
 			}
 		}
 	l2:
-		t9 := m._strcspn(v3, i32(73987))
+		t9 := m._strcspn(v3, i32(74045))
 		mem = m.memory
 		v1 = v3 + t9
-		t10 := m._strcspn(v1, i32(73982))
+		t10 := m._strcspn(v1, i32(74040))
 		mem = m.memory
 		v1 = v1 + t10
-		v5 = i32(58314)
-		t11 := m._strcspn(v1, i32(73977))
+		v5 = i32(58372)
+		t11 := m._strcspn(v1, i32(74035))
 		mem = m.memory
 		t12 := int32(mem[uint32(v1+t11)])
 		if t12 == i32(64) {
@@ -74547,7 +74587,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				l3:
 					t14 := int32(load32(mem, uint64(uint32(v2))+52))
 					v1 = t14
-					t15 := m._strcspn(v1, i32(73987))
+					t15 := m._strcspn(v1, i32(74045))
 					mem = m.memory
 					t16 := v2
 					t17 := v1
@@ -74577,23 +74617,23 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						v1 = t21
 						t22 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t22 != i32(1) {
-							p38 := i32(53820)
+							p38 := i32(53878)
 							if v1 == i32(1) {
-								p38 = i32(53527)
+								p38 = i32(53585)
 							}
 							v5 = p38
 							goto l7
 						}
-						p23 := i32(57217)
+						p23 := i32(57275)
 						if v1 == i32(1) {
-							p23 = i32(56678)
+							p23 = i32(56736)
 						}
 						v5 = p23
 						goto l7
 					}
 				l5:
 					{
-						t24 := m._strcspn(v1, i32(73868))
+						t24 := m._strcspn(v1, i32(73926))
 						mem = m.memory
 						if uint32(t24) >= uint32(v5) {
 							t29 := int64(load64(mem, uint64(uint32(v2))+56))
@@ -74605,7 +74645,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								goto l7
 							}
 							{
-								t31 := m._strspn(v3, i32(59174))
+								t31 := m._strspn(v3, i32(59232))
 								mem = m.memory
 								t32 := int32(mem[uint32(v0+t31+i32(4))])
 								if t32 != 0 {
@@ -74618,12 +74658,12 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 										store32(mem, uint64(uint32(v2))+32, uint32(v3))
 										t36 := v0 + v4 + i32(1680)
 										v1 = i32(4096) - v4
-										t37 := m._snprintf(t36, v1, i32(74291), v2+i32(32))
+										t37 := m._snprintf(t36, v1, i32(74349), v2+i32(32))
 										mem = m.memory
 										if uint32(t37) < uint32(v1) {
 											goto l12
 										}
-										v5 = i32(58453)
+										v5 = i32(58511)
 										goto l7
 									}
 									v5 = i32(30862)
@@ -74638,16 +74678,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						{
 							t26 := int32(load32(mem, uint64(uint32(v0))+1668))
 							if t26 != i32(1) {
-								p28 := i32(53735)
+								p28 := i32(53793)
 								if v1 == i32(1) {
-									p28 = i32(53441)
+									p28 = i32(53499)
 								}
 								v5 = p28
 								goto l7
 							}
-							p27 := i32(57131)
+							p27 := i32(57189)
 							if v1 == i32(1) {
-								p27 = i32(56591)
+								p27 = i32(56649)
 							}
 							v5 = p27
 							goto l7
@@ -74684,7 +74724,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 				v1 = t47 + p48
 				store32(mem, uint64(uint32(t46))+52, uint32(v1))
-				t49 := m._strcspn(v1, i32(73988))
+				t49 := m._strcspn(v1, i32(74046))
 				mem = m.memory
 				t50 := v2
 				v5 = t49
@@ -74696,9 +74736,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						goto l15
 					}
 					t51 := int32(load32(mem, uint32(v0)))
-					p52 := i32(57554)
+					p52 := i32(57612)
 					if t51 == i32(1) {
-						p52 = i32(57019)
+						p52 = i32(57077)
 					}
 					v5 = p52
 					goto l7
@@ -74714,10 +74754,10 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t55 == 0 {
 					goto l7
 				}
-				v5 = i32(73811)
+				v5 = i32(73869)
 				t56 := int32(load32(mem, uint64(uint32(v2))+56))
 				v3 = t56
-				t57 := m._strcspn(v3, i32(58976))
+				t57 := m._strcspn(v3, i32(59034))
 				mem = m.memory
 				t58 := int32(load32(mem, uint64(uint32(v2))+60))
 				v4 = t58
@@ -74729,7 +74769,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				if t59 != 0 {
 					goto l7
 				}
-				v5 = i32(64009)
+				v5 = i32(64067)
 				t60 := m._strcspn(v3, i32(16847))
 				mem = m.memory
 				if uint32(t60) < uint32(v4) {
@@ -74768,7 +74808,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 		}
 		v1 = t68 + p69
 		store32(mem, uint64(uint32(t67))+52, uint32(v1))
-		t70 := m._strcspn(v1, i32(73989))
+		t70 := m._strcspn(v1, i32(74047))
 		mem = m.memory
 		t71 := v2
 		v5 = t70
@@ -74804,9 +74844,9 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					goto l17
 				}
 				t78 := int32(load32(mem, uint32(v0)))
-				p79 := i32(59796)
+				p79 := i32(59854)
 				if t78 == i32(1) {
-					p79 = i32(59727)
+					p79 = i32(59785)
 				}
 				v5 = p79
 				goto l1
@@ -74876,16 +74916,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					{
 						t125 := int32(load32(mem, uint64(uint32(v0))+1668))
 						if t125 != i32(1) {
-							p127 := i32(53924)
+							p127 := i32(53982)
 							if v1 == i32(1) {
-								p127 = i32(53632)
+								p127 = i32(53690)
 							}
 							v5 = p127
 							goto l1
 						}
-						p126 := i32(57451)
+						p126 := i32(57509)
 						if v1 == i32(1) {
-							p126 = i32(56915)
+							p126 = i32(56973)
 						}
 						v5 = p126
 						goto l1
@@ -74899,7 +74939,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t87 != i32(1) {
 						goto l20
 					}
-					t88 := m._strncmp(v1, i32(58899), i32(18))
+					t88 := m._strncmp(v1, i32(58957), i32(18))
 					mem = m.memory
 					t89 := v1
 					v5 = t88
@@ -74910,14 +74950,14 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = t89 + p90
 					{
 						if v5 != 0 {
-							t98 := m._strncmp(v1, i32(58767), i32(18))
+							t98 := m._strncmp(v1, i32(58825), i32(18))
 							mem = m.memory
 							v5 = t98
 							if v5 != 0 {
 								t108 := int32(load32(mem, uint32(v0)))
-								p109 := i32(57976)
+								p109 := i32(58034)
 								if t108 == i32(1) {
-									p109 = i32(57816)
+									p109 = i32(57874)
 								}
 								v5 = p109
 								goto l1
@@ -74928,13 +74968,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 								p99 = i32(0)
 							}
 							v1 = t100 + p99
-							v5 = i32(47836)
+							v5 = i32(47894)
 							t101 := int32(mem[uint32(v3)])
 							if t101 != 0 {
 								goto l22
 							}
 							store32(mem, uint64(uint32(v2))+56, uint32(v1))
-							t102 := m._strcspn(v1, i32(73992))
+							t102 := m._strcspn(v1, i32(74050))
 							mem = m.memory
 							t103 := v2
 							v5 = t102
@@ -74942,7 +74982,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							t104 := int64(load64(mem, uint64(uint32(v2))+56))
 							store64(mem, uint64(uint32(v2))+8, uint64(t104))
 							v1 = v1 + v5
-							v5 = i32(66512)
+							v5 = i32(66570)
 							t105 := m._rlk_url_decode(v2+i32(8), v3, i32(512))
 							mem = m.memory
 							if t105 == 0 {
@@ -74959,13 +74999,13 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 							}
 							goto l1
 						}
-						v5 = i32(47836)
+						v5 = i32(47894)
 						t91 := int32(mem[uint32(v7)])
 						if t91 != 0 {
 							goto l22
 						}
 						store32(mem, uint64(uint32(v2))+56, uint32(v1))
-						t92 := m._strcspn(v1, i32(73992))
+						t92 := m._strcspn(v1, i32(74050))
 						mem = m.memory
 						t93 := v2
 						v5 = t92
@@ -74973,7 +75013,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 						t94 := int64(load64(mem, uint64(uint32(v2))+56))
 						store64(mem, uint32(v2), uint64(t94))
 						v1 = v1 + v5
-						v5 = i32(66512)
+						v5 = i32(66570)
 						t95 := m._rlk_url_decode(v2, v7, i32(512))
 						mem = m.memory
 						if t95 == 0 {
@@ -74993,16 +75033,16 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 				}
 			l20:
 				{
-					t110 := m._strncmp(v1, i32(58698), i32(7))
+					t110 := m._strncmp(v1, i32(58756), i32(7))
 					mem = m.memory
 					v5 = t110
 					if v5 == 0 {
 						goto l25
 					}
 					t111 := int32(load32(mem, uint32(v0)))
-					p112 := i32(0xcc55)
+					p112 := i32(52367)
 					if t111 == i32(1) {
-						p112 = i32(52221)
+						p112 = i32(52279)
 					}
 					v5 = p112
 					goto l1
@@ -75013,7 +75053,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					if t113 == 0 {
 						goto l26
 					}
-					v5 = i32(47807)
+					v5 = i32(47865)
 					goto l1
 				}
 			l26:
@@ -75053,7 +75093,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 					v1 = v1 + v4
 				}
 			l28:
-				t122 := m._strcspn(v1, i32(73992))
+				t122 := m._strcspn(v1, i32(74050))
 				mem = m.memory
 				v5 = t122
 				if v5 != 0 {
@@ -75069,7 +75109,7 @@ func (m *Module) _rlk_url_parse_group(v0, v1 int32) int32 {
 			goto l1
 		}
 	l29:
-		v5 = i32(59657)
+		v5 = i32(59715)
 	}
 l1:
 	m.___stack_pointer = v2 + i32(64)
@@ -75240,7 +75280,7 @@ l1:
 	store64(mem, uint32(v1+i32(8)+i32(40)), uint64(t18))
 	t19 := int64(load64(mem, uint64(uint32(v1))+56))
 	store64(mem, uint64(uint32(v1))+8, uint64(t19))
-	t20 := m._rlk_dial(v1+i32(8), i32(78276), v0+i32(5876), v1+i32(104))
+	t20 := m._rlk_dial(v1+i32(8), i32(78340), v0+i32(5876), v1+i32(104))
 	mem = m.memory
 	t21 := v0
 	v2 = t20
@@ -75453,7 +75493,7 @@ l0:
 				p13 = i32(1)
 			}
 			v3 = p13
-			v4 = v3*i32(12) + i32(78496)
+			v4 = v3*i32(12) + i32(78560)
 		l3:
 			{
 				store32(mem, uint64(uint32(v2))+12, uint32(v0+i32(9560)))
@@ -75465,7 +75505,7 @@ l0:
 				if uint32(v3+i32(-5)) < uint32(i32(-3)) {
 					p15 = i32(2)
 				}
-				m.fn741(t16, t17, p15, v2+i32(4))
+				m.fn749(t16, t17, p15, v2+i32(4))
 				mem = m.memory
 				if v5 == v3 {
 					goto l2
@@ -75531,7 +75571,7 @@ func (m *Module) _on_retry(v0 int32, v1 int64) {
 		if t1 != i32(3) {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78568)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78632)), uint32(i32(196)))
 		{
 			t2 := int32(mem[uint32(v0+i32(-1052))])
 			if t2 != 0 {
@@ -75677,7 +75717,7 @@ l6:
 l11:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn741(v0, v1, v2, v3 int32) {
+func (m *Module) fn749(v0, v1, v2, v3 int32) {
 	var v4, v5, v6 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+4048))
@@ -75691,7 +75731,7 @@ func (m *Module) fn741(v0, v1, v2, v3 int32) {
 		p2 = i32(125)
 	}
 	v3 = p2
-	v6 = v1*i32(12) + i32(78496)
+	v6 = v1*i32(12) + i32(78560)
 	t3 := int32(mem[uint32(v4+i32(64))])
 	v2 = t3
 	{
@@ -75757,7 +75797,7 @@ func (m *Module) fn741(v0, v1, v2, v3 int32) {
 			return
 		}
 		t21 := int32(load32(mem, uint64(uint32(v0))+4048))
-		m._rlk_group_failed(t21, v0, i32(78288))
+		m._rlk_group_failed(t21, v0, i32(78352))
 	}
 }
 func (m *Module) _try_host(v0, v1 int32) {
@@ -76059,7 +76099,7 @@ func (m *Module) _rlk_witness_hang_up(v0, v1 int32) {
 		if t2 != 0 {
 			goto l0
 		}
-		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78568)), uint32(i32(196)))
+		memory_copy(mem, uint32(v2+i32(8)), uint32(i32(78632)), uint32(i32(196)))
 		v3 = i32(0)
 		{
 			t3 := int32(mem[uint32(v1+i32(4580))])
@@ -76132,7 +76172,7 @@ l3:
 l4:
 	m.___stack_pointer = v2 + i32(208)
 }
-func (m *Module) fn746(v0, v1 int32) {
+func (m *Module) fn754(v0, v1 int32) {
 	var v2, v3, v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -76242,7 +76282,7 @@ func (m *Module) fn746(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn747(v0, v1 int32) {
+func (m *Module) fn755(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	var v7, v8 int64
 	t0 := m.___stack_pointer
@@ -76396,7 +76436,7 @@ func (m *Module) fn747(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn748(v0 int32) {
+func (m *Module) fn756(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(240)
@@ -76541,7 +76581,7 @@ func (m *Module) fn748(v0 int32) {
 			if v0 < i32(1) {
 				goto l11
 			}
-			m.fn741(v2, i32(0), v0, v1)
+			m.fn749(v2, i32(0), v0, v1)
 			mem = m.memory
 		}
 	l11:
@@ -76565,7 +76605,7 @@ func (m *Module) fn748(v0 int32) {
 			p39 = i32(1)
 		}
 		v0 = p39
-		v3 = v0*i32(12) + i32(78496)
+		v3 = v0*i32(12) + i32(78560)
 	l12:
 		{
 			store32(mem, uint64(uint32(v1))+236, uint32(v4+i32(9560)))
@@ -76577,7 +76617,7 @@ func (m *Module) fn748(v0 int32) {
 			if uint32(v0+i32(-5)) < uint32(i32(-3)) {
 				p41 = i32(2)
 			}
-			m.fn741(t42, t43, p41, v1+i32(228))
+			m.fn749(t42, t43, p41, v1+i32(228))
 			mem = m.memory
 			if v5 == v0 {
 				goto l0
@@ -76600,7 +76640,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(512)
 	m.___stack_pointer = v3
-	v4 = v2 - i32(78496)
+	v4 = v2 - i32(78560)
 	v5 = v4 / i32(12)
 	mem := m.memory
 	{
@@ -76676,7 +76716,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						}
 						v7 = i32(37943)
 						v0 = i32(37943)
-						t18 := m._rlk_reply_says(v6, i32(50617))
+						t18 := m._rlk_reply_says(v6, i32(50675))
 						mem = m.memory
 						if t18 == 0 {
 							goto l5
@@ -76684,14 +76724,14 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 						goto l6
 					}
 				l4:
-					v0 = i32(46343)
+					v0 = i32(46401)
 					t19 := m._rlk_reply_says(v6, i32(38816))
 					mem = m.memory
 					if t19 != 0 {
 						goto l6
 					}
 					v0 = i32(39128)
-					t20 := m._rlk_reply_says(v6, i32(48885))
+					t20 := m._rlk_reply_says(v6, i32(48943))
 					mem = m.memory
 					if t20 != 0 {
 						goto l6
@@ -76704,7 +76744,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 					}
 				}
 			l5:
-				t22 := m._rlk_reply_says(v6, i32(48917))
+				t22 := m._rlk_reply_says(v6, i32(48975))
 				mem = m.memory
 				p23 := i32(0)
 				if t22 != 0 {
@@ -76822,7 +76862,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				if v6 != i32(1) {
 					goto l15
 				}
-				t41 := int64(load64(mem, uint32(v5*i32(12)+i32(78496))))
+				t41 := int64(load64(mem, uint32(v5*i32(12)+i32(78560))))
 				store64(mem, uint32(v3), uint64(t41))
 				m._rlk_node_error_set(v3+i32(312), i32(25), i32(34313), v3)
 				mem = m.memory
@@ -76955,7 +76995,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 		switch v4 + i32(-48) {
 		case 0, 12:
 			t59 := int32(load32(mem, uint64(uint32(v2))+4048))
-			m.fn752(v2, t59+i32(10732))
+			m.fn760(v2, t59+i32(10732))
 			mem = m.memory
 			goto l0
 		default:
@@ -76964,7 +77004,7 @@ func (m *Module) _on_reply(v0, v1, v2 int32) {
 				goto l0
 			}
 			t61 := int32(load32(mem, uint64(uint32(v2))+4048))
-			m.fn752(v2, t61+i32(10732))
+			m.fn760(v2, t61+i32(10732))
 			mem = m.memory
 			m._close_connection(v2)
 			mem = m.memory
@@ -77044,7 +77084,7 @@ l2:
 	store32(mem, uint64(uint32(v0))+5664, uint32(v1))
 	m._rlk_timer_set(v2+i32(96), v0+i32(5632), i64(0))
 }
-func (m *Module) fn752(v0, v1 int32) {
+func (m *Module) fn760(v0, v1 int32) {
 	var v2, v3, v4, v5, v6 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(224)
@@ -78002,7 +78042,7 @@ l0:
 									if uint32(v5) < uint32(i32(5)) {
 										goto l3
 									}
-									t12 := m._memcmp(v8, i32(74858), i32(5))
+									t12 := m._memcmp(v8, i32(74916), i32(5))
 									mem = m.memory
 									if t12 != 0 {
 										goto l3
@@ -78010,10 +78050,10 @@ l0:
 									v5 = i32(5)
 									store32(mem, uint64(uint32(v0))+128, uint32(i32(5)))
 									store64(mem, uint64(uint32(v7))+4, uint64(i64(0)))
-									t13 := int32(mem[uint64(uint32(i32(0)))+56085])
+									t13 := int32(mem[uint64(uint32(i32(0)))+56143])
 									mem[uint32(v0+i32(178))] = byte(t13)
 									v8 = v0 + i32(176)
-									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56083))
+									t14 := int32(load16(mem, uint64(uint32(i32(0)))+56141))
 									store16(mem, uint32(v8), uint16(t14))
 									store64(mem, uint32(v7+i32(12)), uint64(i64(0)))
 									store32(mem, uint32(v7+i32(20)), uint32(i32(0)))
@@ -78155,7 +78195,7 @@ l0:
 						if v7 == 0 {
 							t46 := int32(load32(mem, uint64(uint32(v6))+176))
 							t47 := int32(load32(mem, uint32(t46)))
-							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(78768), i32(28))
+							t48 := m.t0[uint(t47)].(func(int32, int32, int32) int32)(v3+i32(16), i32(78832), i32(28))
 							mem = m.memory
 							t49 := v3
 							v7 = t48
@@ -78683,7 +78723,7 @@ l14:
 		mem = m.memory
 		goto l14
 	l15:
-		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+		t13 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 		v4 = t13
 		if v4 == i32(27) {
 			goto l14
@@ -79485,7 +79525,7 @@ l1:
 			}
 			t9 := int32(load32(mem, uint64(uint32(v3))+4))
 			v2 = t9
-			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91032))))
+			t10 := int32(load32(mem, uint32(m.___tls_base+i32(91096))))
 			t12 := v0
 			p11 := i32(0)
 			if v2 == i32(1) {
@@ -79861,7 +79901,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 	v5 = v1 + i32(68)
 	memory_copy(mem, uint32(t4), uint32(v5), uint32(v4))
 	store32(mem, uint64(uint32(v2))+20, uint32(v5))
-	store32(mem, uint64(uint32(v2))+16, uint32(i32(54935)))
+	store32(mem, uint64(uint32(v2))+16, uint32(i32(54993)))
 	t5 := int32(load32(mem, uint32(v0)))
 	v1 = t5
 	m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(16), v2+i32(24))
@@ -79882,7 +79922,7 @@ func (m *Module) _ask_native(v0, v1 int32) int32 {
 			goto l0
 		}
 		store32(mem, uint64(uint32(v2))+12, uint32(v5))
-		store32(mem, uint64(uint32(v2))+8, uint32(i32(56500)))
+		store32(mem, uint64(uint32(v2))+8, uint32(i32(56558)))
 		t11 := int32(load32(mem, uint32(v0)))
 		v1 = t11
 		m._rlk_encode_args(v1+i32(48), i32(2), v2+i32(8), v2+i32(24))
@@ -79909,11 +79949,11 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	v3 = i32(0)
 	mem := m.memory
 	memory_zero(mem, uint32(v2+i32(96)), uint32(i32(76)))
-	t1 := int32(load32(mem, uint64(uint32(i32(81264)))+272))
+	t1 := int32(load32(mem, uint64(uint32(i32(81328)))+272))
 	t2 := v2
 	v4 = t1
 	store32(mem, uint64(uint32(t2))+100, uint32(v4))
-	store32(mem, uint64(uint32(v2))+96, uint32(i32(56066)))
+	store32(mem, uint64(uint32(v2))+96, uint32(i32(56124)))
 	store32(mem, uint64(uint32(v2))+104, uint32(v2+i32(180)))
 	memory_zero(mem, uint32(v2+i32(16)), uint32(i32(76)))
 	store32(mem, uint64(uint32(v2))+16, uint32(i32(4)))
@@ -79949,7 +79989,7 @@ func (m *Module) _ask_by_script(v0, v1 int32) int32 {
 	}
 l0:
 	store32(mem, uint32(v2), uint32(v5+i32(-3)))
-	t8 := m._snprintf(v2+i32(180), i32(12), i32(51370), v2)
+	t8 := m._snprintf(v2+i32(180), i32(12), i32(51428), v2)
 	mem = m.memory
 	store32(mem, uint64(uint32(v2))+24, uint32(t8))
 	t9 := int32(load32(mem, uint32(v0)))
@@ -80403,9 +80443,9 @@ func (m *Module) _rlk_link_heard_list(v0, v1, v2 int32) {
 		return
 	}
 l0:
-	m.fn805(v0, v1, v2)
+	m.fn813(v0, v1, v2)
 }
-func (m *Module) fn805(v0, v1, v2 int32) {
+func (m *Module) fn813(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5 int64
 	var v6, v7, v8, v9 int32
@@ -80448,7 +80488,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 			{
 				{
 					t6 := int32(load32(mem, uint64(uint32(v1))+28))
-					t7 := m._rlk_reply_denies(t6, i32(73733))
+					t7 := m._rlk_reply_denies(t6, i32(73791))
 					mem = m.memory
 					if t7 == 0 {
 						goto l3
@@ -80458,7 +80498,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 				}
 			l3:
 				t8 := int32(load32(mem, uint64(uint32(v1))+28))
-				t9 := m._rlk_wire_is_error(t8, i32(54026))
+				t9 := m._rlk_wire_is_error(t8, i32(54084))
 				mem = m.memory
 				if t9 == 0 {
 					goto l2
@@ -80808,7 +80848,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 			m._rlk_timer_stop(t97+i32(96), v4+i32(9288))
 			mem = m.memory
 			t98 := int32(load32(mem, uint64(uint32(v4))+4))
-			m._rlk_node_down(t98, i32(78800))
+			m._rlk_node_down(t98, i32(78864))
 			mem = m.memory
 			goto l0
 		}
@@ -80820,22 +80860,22 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 		{
 			t100 := int32(load32(mem, uint64(uint32(v1))+28))
 			v2 = t100
-			t101 := m._rlk_wire_is_error(v2, i32(52493))
+			t101 := m._rlk_wire_is_error(v2, i32(52551))
 			mem = m.memory
 			if t101 != 0 {
 				goto l27
 			}
-			t102 := m._rlk_wire_is_error(v2, i32(56455))
+			t102 := m._rlk_wire_is_error(v2, i32(56513))
 			mem = m.memory
 			if t102 != 0 {
 				goto l27
 			}
-			t103 := m._rlk_wire_is_error(v2, i32(54683))
+			t103 := m._rlk_wire_is_error(v2, i32(54741))
 			mem = m.memory
 			if t103 != 0 {
 				goto l27
 			}
-			t104 := m._rlk_wire_is_error(v2, i32(58262))
+			t104 := m._rlk_wire_is_error(v2, i32(58320))
 			mem = m.memory
 			if t104 != 0 {
 				goto l27
@@ -80844,7 +80884,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 			v1 = t105
 			t106 := int32(load32(mem, uint64(uint32(v4))+4))
 			v6 = t106
-			t107 := m._rlk_wire_is_error(v2, i32(58149))
+			t107 := m._rlk_wire_is_error(v2, i32(58207))
 			mem = m.memory
 			v0 = t107
 			{
@@ -80855,7 +80895,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 					if v0 != 0 {
 						goto l29
 					}
-					t108 := m._rlk_wire_is_error(v2, i32(54671))
+					t108 := m._rlk_wire_is_error(v2, i32(54729))
 					mem = m.memory
 					if t108 == 0 {
 						goto l30
@@ -80916,7 +80956,7 @@ func (m *Module) fn805(v0, v1, v2 int32) {
 			if t124 != 0 {
 				goto l0
 			}
-			t125 := m._rlk_reply_denies(v2, i32(73547))
+			t125 := m._rlk_reply_denies(v2, i32(73605))
 			mem = m.memory
 			if t125 == 0 {
 				goto l0
@@ -81327,7 +81367,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 			store64(mem, uint32(v2+i32(8)+i32(8)), uint64(t6))
 			t7 := int64(load64(mem, uint64(uint32(v2))+56))
 			store64(mem, uint64(uint32(v2))+8, uint64(t7))
-			t8 := m._rlk_dial(v2+i32(8), i32(78996), v0+i32(8), v2+i32(104))
+			t8 := m._rlk_dial(v2+i32(8), i32(79060), v0+i32(8), v2+i32(104))
 			mem = m.memory
 			t9 := v0
 			v5 = t8
@@ -81386,7 +81426,7 @@ func (m *Module) _on_next(v0 int32, v1 int64) {
 l2:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn812(v0, v1 int32) {
+func (m *Module) fn820(v0, v1 int32) {
 	var v2 int32
 	mem := m.memory
 	{
@@ -81406,7 +81446,7 @@ func (m *Module) fn812(v0, v1 int32) {
 		m._rlk_timer_set(v2+i32(96), v0+i32(240), t6)
 	}
 }
-func (m *Module) fn813(v0, v1 int32) {
+func (m *Module) fn821(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -81456,7 +81496,7 @@ func (m *Module) fn813(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn814(v0 int32) {
+func (m *Module) fn822(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	{
@@ -81464,7 +81504,7 @@ func (m *Module) fn814(v0 int32) {
 		if t0 == 0 {
 			return
 		}
-		t1 := m._rlk_io_command(v0, i32(149), i32(0), i32(79008), i32(14))
+		t1 := m._rlk_io_command(v0, i32(149), i32(0), i32(79072), i32(14))
 		mem = m.memory
 		if t1 != 0 {
 			return
@@ -81504,13 +81544,13 @@ func (m *Module) _on_pong(v0, v1, v2 int32) {
 				goto l3
 			case 1:
 				t2 := int32(load32(mem, uint64(uint32(v1))+28))
-				t3 := m._rlk_wire_is_error(t2, i32(56086))
+				t3 := m._rlk_wire_is_error(t2, i32(56144))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
 				}
 				t4 := int32(load32(mem, uint64(uint32(v1))+28))
-				t5 := m._rlk_wire_is_error(t4, i32(54909))
+				t5 := m._rlk_wire_is_error(t4, i32(54967))
 				mem = m.memory
 				if t5 == 0 {
 					goto l3
@@ -81615,7 +81655,7 @@ func (m *Module) _on_hello(v0, v1, v2 int32) {
 			t2 := int32(load32(m.memory, uint32(v1)))
 			switch t2 + i32(-2) {
 			default:
-				m._rlk_link_unexpected(v0, i32(54584))
+				m._rlk_link_unexpected(v0, i32(54642))
 				goto l0
 			case 0, 4:
 				{
@@ -81676,36 +81716,36 @@ func (m *Module) _send_facts(v0 int32) {
 		store32(mem, uint32(v1), uint32(v3))
 		_ = m._snprintf(v1+i32(80), i32(16), i32(27359), v1)
 		mem = m.memory
-		store32(mem, uint64(uint32(v1))+72, uint32(i32(0xd333)))
+		store32(mem, uint64(uint32(v1))+72, uint32(i32(54125)))
 		store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 		m._rlk_link_ask(v0, i32(153), i32(2), v1+i32(72), i32(0))
 		mem = m.memory
 	}
 l0:
 	store32(mem, uint64(uint32(v1))+68, uint32(i32(38663)))
-	store32(mem, uint64(uint32(v1))+64, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+64, uint32(i32(54724)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(64), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+60, uint32(i32(17108)))
-	store32(mem, uint64(uint32(v1))+56, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+56, uint32(i32(54724)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(56), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+52, uint32(i32(40924)))
-	store32(mem, uint64(uint32(v1))+48, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+48, uint32(i32(54724)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(48), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+44, uint32(i32(47788)))
-	store32(mem, uint64(uint32(v1))+40, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+44, uint32(i32(47846)))
+	store32(mem, uint64(uint32(v1))+40, uint32(i32(54724)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(40), i32(0))
 	mem = m.memory
 	store32(mem, uint64(uint32(v1))+36, uint32(i32(30545)))
-	store32(mem, uint64(uint32(v1))+32, uint32(i32(54666)))
+	store32(mem, uint64(uint32(v1))+32, uint32(i32(54724)))
 	m._rlk_link_ask(v0, i32(154), i32(2), v1+i32(32), i32(0))
 	mem = m.memory
-	store32(mem, uint64(uint32(v1))+28, uint32(i32(46564)))
-	store32(mem, uint64(uint32(v1))+24, uint32(i32(65769)))
-	store32(mem, uint64(uint32(v1))+20, uint32(i32(54063)))
-	store32(mem, uint64(uint32(v1))+16, uint32(i32(56471)))
+	store32(mem, uint64(uint32(v1))+28, uint32(i32(46622)))
+	store32(mem, uint64(uint32(v1))+24, uint32(i32(65827)))
+	store32(mem, uint64(uint32(v1))+20, uint32(i32(54121)))
+	store32(mem, uint64(uint32(v1))+16, uint32(i32(56529)))
 	t5 := v0
 	p4 := i32(3)
 	if uint32(v2) > uint32(i32(7)) {
@@ -81728,7 +81768,7 @@ func (m *Module) _on_auth(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(56113))
+			m._rlk_link_unexpected(v0, i32(56171))
 			return
 		}
 	l1:
@@ -81759,7 +81799,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 			if uint32(v3+i32(-5)) < uint32(i32(2)) {
 				goto l1
 			}
-			m._rlk_link_unexpected(v0, i32(0xd333))
+			m._rlk_link_unexpected(v0, i32(54125))
 			return
 		}
 	l1:
@@ -81768,7 +81808,7 @@ func (m *Module) _on_select(v0, v1, v2 int32) {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._rlk_reply_says(t2, i32(48917))
+			t3 := m._rlk_reply_says(t2, i32(48975))
 			if t3 == 0 {
 				goto l3
 			}
@@ -81799,7 +81839,7 @@ func (m *Module) _on_info(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(54666))
+				m._rlk_link_unexpected(v0, i32(54724))
 				return
 			case 5:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -81835,7 +81875,7 @@ func (m *Module) _on_config(v0, v1, v2 int32) {
 			case 0:
 				goto l1
 			default:
-				m._rlk_link_unexpected(v0, i32(54056))
+				m._rlk_link_unexpected(v0, i32(54114))
 				return
 			case 4:
 				t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
@@ -81899,21 +81939,21 @@ func (m *Module) _go_on(v0 int32) {
 						p6 = i32(30556)
 					}
 					v2 = p6
-					v3 = i32(52781)
+					v3 = i32(52839)
 					goto l3
 				}
 			l2:
 				if v2 != i32(2) {
 					goto l4
 				}
-				v3 = i32(52781)
+				v3 = i32(52839)
 				v2 = i32(32127)
 				goto l3
 			l4:
 				v3 = v0 + i32(1404)
 				t7 := m._strlen(v3)
 				mem = m.memory
-				p8 := i32(52781)
+				p8 := i32(52839)
 				if uint32(t7) < uint32(i32(96)) {
 					p8 = v3
 				}
@@ -81927,7 +81967,7 @@ func (m *Module) _go_on(v0 int32) {
 		l3:
 			store32(mem, uint64(uint32(v1))+68, uint32(v3))
 			store32(mem, uint64(uint32(v1))+64, uint32(v2))
-			m._rlk_node_error_set(v0+i32(9556), i32(33), i32(56518), v1+i32(64))
+			m._rlk_node_error_set(v0+i32(9556), i32(33), i32(0xdd00), v1+i32(64))
 			mem = m.memory
 			goto l5
 		}
@@ -82088,7 +82128,7 @@ func (m *Module) _go_on(v0 int32) {
 			store32(mem, uint32(t43), uint32(p42))
 			_ = m._snprintf(v1+i32(80), i32(202), i32(34708), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+72, uint32(i32(54935)))
+			store32(mem, uint64(uint32(v1))+72, uint32(i32(54993)))
 			store32(mem, uint64(uint32(v1))+76, uint32(v1+i32(80)))
 			m._rlk_link_ask(v0, i32(156), i32(2), v1+i32(72), i32(0))
 			mem = m.memory
@@ -82216,12 +82256,12 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 		_ = m._write_own_profile(v3, v0, v5)
 		mem = m.memory
 		v4 = i32(3)
-		v7 = i32(74866)
+		v7 = i32(74924)
 		t11 := int32(load32(mem, uint64(uint32(v3))+360))
 		t13 := v1
 		p12 := v3 + i32(408)
 		if t11 == i32(3) {
-			p12 = i32(74866)
+			p12 = i32(74924)
 		}
 		store32(mem, uint32(t13), uint32(p12))
 		t14 := int32(load32(mem, uint32(v3+i32(368))))
@@ -82235,7 +82275,7 @@ func (m *Module) _rlk_mismatch_args(v0, v1 int32) int32 {
 			mem = m.memory
 			p17 := i32(30476)
 			if t16 != 0 {
-				p17 = i32(74866)
+				p17 = i32(74924)
 			}
 			v7 = p17
 		}
@@ -82254,7 +82294,7 @@ func (m *Module) _write_own_profile(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v0+i32(368))))
 	v4 = t1 + i32(5)
-	t2 := m._strcspn(v4, i32(64728))
+	t2 := m._strcspn(v4, i32(64786))
 	mem = m.memory
 	v5 = t2
 	store32(mem, uint64(uint32(v3))+20, uint32(v4))
@@ -82297,7 +82337,7 @@ l2:
 	v1 = int32(uint32((int32(uint32(v1)>>4)+v1)&i32(252645135)*i32(16843009))>>24) + i32(1)
 l1:
 	store32(mem, uint32(v3), uint32(v1))
-	t9 := m._sprintf(v4, i32(74294), v3)
+	t9 := m._sprintf(v4, i32(74352), v3)
 	mem = m.memory
 	v1 = v0 + i32(360) + t9 + i32(48)
 	{
@@ -82309,11 +82349,11 @@ l1:
 		if t11 != 0 {
 			goto l3
 		}
-		v4 = i32(74866)
+		v4 = i32(74924)
 		goto l4
 	}
 l3:
-	v4 = i32(63914)
+	v4 = i32(63972)
 l4:
 	t12 := m.___stpcpy(v1, v4)
 	mem = m.memory
@@ -82595,7 +82635,7 @@ func (m *Module) _rlk_mismatch_on_reply(v0 int32, v1 int64, v2 int32) {
 				t35 := v3
 				v2 = v2 + i32(1)
 				store32(mem, uint64(uint32(t35))+40, uint32(v2))
-				t36 := m._strcspn(v2, i32(74657))
+				t36 := m._strcspn(v2, i32(74715))
 				mem = m.memory
 				store32(mem, uint64(uint32(v3))+44, uint32(t36))
 				t37 := int64(load64(mem, uint64(uint32(v3))+56))
@@ -83841,7 +83881,7 @@ func (m *Module) _rlk_mismatch_refresh(v0 int32) {
 l0:
 	m._rlk_timer_set(v1+i32(96), v0+i32(376), v2)
 }
-func (m *Module) fn832(v0 int32, v1 int64) {
+func (m *Module) fn840(v0 int32, v1 int64) {
 	var v2 int32
 	var v3, v4 int64
 	mem := m.memory
@@ -83909,7 +83949,7 @@ func (m *Module) _refresh_all(v0 int32) {
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(81264)))+80))
+		t3 := int32(load32(mem, uint64(uint32(i32(81328)))+80))
 		v3 = t3
 		v4 = v1 + i32(16)
 		v5 = v4 + i32(8)
@@ -83925,9 +83965,9 @@ func (m *Module) _refresh_all(v0 int32) {
 			v2 = t5 + v6
 			t6 := int32(load32(mem, uint32(v2)))
 			v8 = t6
-			store32(mem, uint64(uint32(v1))+8, uint32(i32(61690)))
+			store32(mem, uint64(uint32(v1))+8, uint32(i32(61748)))
 			store32(mem, uint64(uint32(v1))+4, uint32(v3))
-			store32(mem, uint32(v1), uint32(i32(56066)))
+			store32(mem, uint32(v1), uint32(i32(56124)))
 			{
 				{
 					t7 := int32(load32(mem, uint32(v2+i32(11728))))
@@ -84203,7 +84243,7 @@ l5:
 		if t2 == 0 {
 			goto l1
 		}
-		t3 := m._strcspn(v3, i32(74862))
+		t3 := m._strcspn(v3, i32(74920))
 		mem = m.memory
 		t4 := v0
 		v5 = v3 + t3
@@ -84386,7 +84426,7 @@ func (m *Module) _rlk_profile_begin(v0, v1, v2 int32) int32 {
 	m.___stack_pointer = v3
 	mem := m.memory
 	store32(mem, uint64(uint32(v3))+16, uint32(v1))
-	t1 := m._sprintf(v0, i32(74294), v3+i32(16))
+	t1 := m._sprintf(v0, i32(74352), v3+i32(16))
 	mem = m.memory
 	v4 = v0 + t1
 	{
@@ -84448,17 +84488,17 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 	{
 		{
 			{
-				t1 := m._strncmp(v1, i32(65667), i32(4))
+				t1 := m._strncmp(v1, i32(65725), i32(4))
 				mem = m.memory
 				if t1 == 0 {
 					goto l0
 				}
-				t2 := m._strncmp(v1, i32(59004), i32(10))
+				t2 := m._strncmp(v1, i32(59062), i32(10))
 				mem = m.memory
 				if t2 == 0 {
 					goto l0
 				}
-				t3 := m._strncmp(v1, i32(59026), i32(6))
+				t3 := m._strncmp(v1, i32(59084), i32(6))
 				mem = m.memory
 				if t3 != 0 {
 					goto l1
@@ -84489,7 +84529,7 @@ func (m *Module) _add_name(v0, v1, v2 int32) int32 {
 l2:
 	{
 		{
-			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(73898))
+			t8 := m._rlk_percent_write(v3+i32(1072), v1, i32(1024), i32(73956))
 			mem = m.memory
 			v2 = t8 - (v3 + i32(1072))
 			if uint32(v2) > uint32(i32(72)) {
@@ -84538,7 +84578,7 @@ func (m *Module) _rlk_profile_add_third_voter(v0, v1, v2, v3 int32) int32 {
 	v4 = t0 - i32(16)
 	m.___stack_pointer = v4
 	store32(m.memory, uint32(v4), uint32(v1))
-	t1 := m._sprintf(v0, i32(63929), v4)
+	t1 := m._sprintf(v0, i32(63987), v4)
 	t2 := m._add_name(v0+t1, v2, v3)
 	v0 = t2
 	m.___stack_pointer = v4 + i32(16)
@@ -84863,19 +84903,19 @@ func (m *Module) _rlk_other_name(v0, v1 int32) {
 	mem := m.memory
 	t1 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+40, uint64(t1))
-	m._read_part(v2+i32(40), i32(58680), v2+i32(192), i32(65))
+	m._read_part(v2+i32(40), i32(58738), v2+i32(192), i32(65))
 	mem = m.memory
 	t2 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+32, uint64(t2))
-	m._read_part(v2+i32(32), i32(58940), v2+i32(176), i32(16))
+	m._read_part(v2+i32(32), i32(58998), v2+i32(176), i32(16))
 	mem = m.memory
 	t3 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+24, uint64(t3))
-	m._read_part(v2+i32(24), i32(58739), v2+i32(128), i32(33))
+	m._read_part(v2+i32(24), i32(58797), v2+i32(128), i32(33))
 	mem = m.memory
 	t4 := int64(load64(mem, uint32(v1)))
 	store64(mem, uint64(uint32(v2))+16, uint64(t4))
-	m._read_part(v2+i32(16), i32(58711), v2+i32(48), i32(65))
+	m._read_part(v2+i32(16), i32(58769), v2+i32(48), i32(65))
 	mem = m.memory
 	{
 		{
@@ -84900,7 +84940,7 @@ l1:
 	store32(mem, uint64(uint32(v2))+8, uint32(v2+i32(176)))
 	store32(mem, uint64(uint32(v2))+4, uint32(v2+i32(48)))
 	store32(mem, uint32(v2), uint32(v2+i32(192)))
-	_ = m._snprintf(v0, i32(256), i32(66128), v2)
+	_ = m._snprintf(v0, i32(256), i32(66186), v2)
 l2:
 	m.___stack_pointer = v2 + i32(272)
 }
@@ -85518,7 +85558,7 @@ l12:
 					goto l11
 				}
 				t20 := int32(load32(mem, uint32(v10+i32(-8))))
-				t21 := m._memcmp(t20, i32(63931), i32(7))
+				t21 := m._memcmp(t20, i32(63989), i32(7))
 				mem = m.memory
 				var p22 int32
 				if t21 == 0 {
@@ -85567,7 +85607,7 @@ l17:
 					goto l16
 				}
 				t26 := int32(load32(mem, uint32(v10+i32(-8))))
-				t27 := m._memcmp(t26, i32(63931), i32(7))
+				t27 := m._memcmp(t26, i32(63989), i32(7))
 				mem = m.memory
 				var p28 int32
 				if t27 == 0 {
@@ -85808,7 +85848,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+80, uint32(v1+i32(404)))
 		store32(mem, uint64(uint32(v4))+88, uint32(v4+i32(944)))
 		store32(mem, uint64(uint32(v4))+84, uint32(v4+i32(432)))
-		_ = m._snprintf(v3, i32(1536), i32(55080), v4+i32(80))
+		_ = m._snprintf(v3, i32(1536), i32(55138), v4+i32(80))
 		mem = m.memory
 		goto l2
 	case 15:
@@ -85839,7 +85879,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 							goto l17
 						}
 						t46 := int32(load32(mem, uint32(v5+i32(-8))))
-						t47 := m._memcmp(t46, i32(63931), i32(7))
+						t47 := m._memcmp(t46, i32(63989), i32(7))
 						mem = m.memory
 						var p48 int32
 						if t47 == 0 {
@@ -85889,7 +85929,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 								goto l21
 							}
 							t54 := int32(load32(mem, uint32(v5+i32(-8))))
-							t55 := m._memcmp(t54, i32(63931), i32(7))
+							t55 := m._memcmp(t54, i32(63989), i32(7))
 							mem = m.memory
 							var p56 int32
 							if t55 == 0 {
@@ -85923,7 +85963,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		l19:
 			v2 = v1 + i32(404)
 		l23:
-			v5 = i32(47576)
+			v5 = i32(47634)
 			v6 = i32(38904)
 			goto l25
 		}
@@ -85936,7 +85976,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+136, uint32(v5))
 		store32(mem, uint64(uint32(v4))+132, uint32(v6))
 		store32(mem, uint64(uint32(v4))+128, uint32(v2))
-		_ = m._snprintf(v3, i32(1536), i32(55212), v4+i32(128))
+		_ = m._snprintf(v3, i32(1536), i32(55270), v4+i32(128))
 		mem = m.memory
 		goto l2
 	case 7:
@@ -86096,7 +86136,7 @@ func (m *Module) _rlk_mismatch_describe(v0, v1, v2, v3 int32) {
 	l36:
 		store32(mem, uint64(uint32(v4))+148, uint32(v2))
 		store32(mem, uint64(uint32(v4))+144, uint32(v0))
-		_ = m._snprintf(v3, i32(1536), i32(47414), v4+i32(144))
+		_ = m._snprintf(v3, i32(1536), i32(47472), v4+i32(144))
 	}
 l2:
 	m.___stack_pointer = v4 + i32(1488)
@@ -86167,22 +86207,22 @@ func (m *Module) _name_unpaired(v0, v1, v2, v3 int32) {
 				if v5 != 0 {
 					goto l5
 				}
-				v1 = i32(74866)
+				v1 = i32(74924)
 				goto l6
 			}
 		l5:
 			mem[uint32(v5)] = byte(i32(0))
-			v1 = i32(74363)
+			v1 = i32(74421)
 		l6:
 			store32(mem, uint64(uint32(v4))+8, uint32(v1))
 			t11 := v4
-			p10 := i32(74866)
+			p10 := i32(74924)
 			if v8 != 0 {
-				p10 = i32(74382)
+				p10 = i32(74440)
 			}
 			store32(mem, uint32(t11), uint32(p10))
 			t13 := v4
-			p12 := i32(74866)
+			p12 := i32(74924)
 			if v5 != 0 {
 				p12 = v5 + i32(1)
 			}
@@ -86276,16 +86316,16 @@ l2:
 l7:
 	{
 		{
-			t2 := m._strcspn(v0, i32(74657))
+			t2 := m._strcspn(v0, i32(74715))
 			v3 = t2
 			if v3 == 0 {
 				goto l6
 			}
-			t3 := m._strspn(v0, i32(52435))
+			t3 := m._strspn(v0, i32(52493))
 			if t3 != v3 {
 				goto l6
 			}
-			t4 := m._strncmp(v0, i32(74424), i32(4))
+			t4 := m._strncmp(v0, i32(74482), i32(4))
 			if t4 == 0 {
 				goto l6
 			}
@@ -86372,97 +86412,97 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 	v1 = i32(0)
 	mem := m.memory
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(54079))
+		t0 := m._rlk_wire_is_error(v0, i32(54137))
 		mem = m.memory
 		if t0 != 0 {
 			goto l0
 		}
 		v1 = i32(1)
-		t1 := m._rlk_wire_is_error(v0, i32(56086))
+		t1 := m._rlk_wire_is_error(v0, i32(56144))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
 		}
 		v1 = i32(2)
-		t2 := m._rlk_wire_is_error(v0, i32(54909))
+		t2 := m._rlk_wire_is_error(v0, i32(54967))
 		mem = m.memory
 		if t2 != 0 {
 			goto l0
 		}
 		v1 = i32(3)
-		t3 := m._rlk_wire_is_error(v0, i32(56047))
+		t3 := m._rlk_wire_is_error(v0, i32(56105))
 		mem = m.memory
 		if t3 != 0 {
 			goto l0
 		}
 		v1 = i32(4)
-		t4 := m._rlk_wire_is_error(v0, i32(52493))
+		t4 := m._rlk_wire_is_error(v0, i32(52551))
 		mem = m.memory
 		if t4 != 0 {
 			goto l0
 		}
 		v1 = i32(5)
-		t5 := m._rlk_wire_is_error(v0, i32(54683))
+		t5 := m._rlk_wire_is_error(v0, i32(54741))
 		mem = m.memory
 		if t5 != 0 {
 			goto l0
 		}
 		v1 = i32(6)
-		t6 := m._rlk_wire_is_error(v0, i32(56455))
+		t6 := m._rlk_wire_is_error(v0, i32(56513))
 		mem = m.memory
 		if t6 != 0 {
 			goto l0
 		}
 		v1 = i32(7)
-		t7 := m._rlk_wire_is_error(v0, i32(56483))
+		t7 := m._rlk_wire_is_error(v0, i32(56541))
 		mem = m.memory
 		if t7 != 0 {
 			goto l0
 		}
 		v1 = i32(8)
-		t8 := m._rlk_wire_is_error(v0, i32(54916))
+		t8 := m._rlk_wire_is_error(v0, i32(54974))
 		mem = m.memory
 		if t8 != 0 {
 			goto l0
 		}
 		v1 = i32(9)
-		t9 := m._rlk_wire_is_error(v0, i32(54302))
+		t9 := m._rlk_wire_is_error(v0, i32(54360))
 		mem = m.memory
 		if t9 != 0 {
 			goto l0
 		}
 		v1 = i32(10)
-		t10 := m._rlk_wire_is_error(v0, i32(54035))
+		t10 := m._rlk_wire_is_error(v0, i32(54093))
 		mem = m.memory
 		if t10 != 0 {
 			goto l0
 		}
 		v1 = i32(11)
-		t11 := m._rlk_wire_is_error(v0, i32(58149))
+		t11 := m._rlk_wire_is_error(v0, i32(58207))
 		mem = m.memory
 		if t11 != 0 {
 			goto l0
 		}
 		v1 = i32(12)
-		t12 := m._rlk_wire_is_error(v0, i32(56071))
+		t12 := m._rlk_wire_is_error(v0, i32(56129))
 		mem = m.memory
 		if t12 != 0 {
 			goto l0
 		}
 		v1 = i32(13)
-		t13 := m._rlk_wire_is_error(v0, i32(54694))
+		t13 := m._rlk_wire_is_error(v0, i32(54752))
 		mem = m.memory
 		if t13 != 0 {
 			goto l0
 		}
 		v1 = i32(14)
-		t14 := m._rlk_wire_is_error(v0, i32(54671))
+		t14 := m._rlk_wire_is_error(v0, i32(54729))
 		mem = m.memory
 		if t14 != 0 {
 			goto l0
 		}
 		v1 = i32(15)
-		t15 := m._rlk_wire_is_error(v0, i32(56495))
+		t15 := m._rlk_wire_is_error(v0, i32(56553))
 		mem = m.memory
 		if t15 != 0 {
 			goto l0
@@ -86470,7 +86510,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		v2 = i32(0)
 	l7:
 		{
-			t16 := int32(load32(mem, uint32(v2<<3+i32(79152))))
+			t16 := int32(load32(mem, uint32(v2<<3+i32(79216))))
 			t17 := m._strstr(v0, t16)
 			mem = m.memory
 			v3 = t17
@@ -86512,7 +86552,7 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 			if uint32(v3) >= uint32(v1) {
 				goto l1
 			}
-			t20 := int32(load32(mem, uint32(v2<<3+i32(79156))))
+			t20 := int32(load32(mem, uint32(v2<<3+i32(79220))))
 			return t20
 		}
 	l1:
@@ -86523,12 +86563,12 @@ func (m *Module) _rlk_reply_code(v0 int32) int32 {
 		return i32(1)
 	}
 l0:
-	t21 := int32(load32(mem, uint32(v1<<3+i32(79028))))
+	t21 := int32(load32(mem, uint32(v1<<3+i32(79092))))
 	return t21
 }
 func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(74332))
+	t0 := m._strstr(v0, i32(74390))
 	v1 = t0
 	mem := m.memory
 	{
@@ -86588,7 +86628,7 @@ func (m *Module) _rlk_reply_denied(v0 int32) int32 {
 				p5 = v1
 			}
 			v0 = p5
-			t6 := m._strstr(v0, i32(73892))
+			t6 := m._strstr(v0, i32(73950))
 			mem = m.memory
 			v2 = t6
 			if v2 == 0 {
@@ -86652,7 +86692,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 	var v2 int32
 	v2 = i32(0)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(54909))
+		t0 := m._rlk_wire_is_error(v0, i32(54967))
 		if t0 == 0 {
 			goto l0
 		}
@@ -86660,7 +86700,7 @@ func (m *Module) _rlk_reply_denies(v0, v1 int32) int32 {
 		if t1 != i32(1) {
 			goto l0
 		}
-		t2 := m._strstr(v0, i32(74332))
+		t2 := m._strstr(v0, i32(74390))
 		v2 = t2
 		p3 := v0
 		if v2 != 0 {
@@ -86718,7 +86758,7 @@ func (m *Module) _rlk_recheck_begin(v0 int32) {
 			v1 = t5
 		}
 	l3:
-		m._rlk_encode_get(v2, v1, i32(74866))
+		m._rlk_encode_get(v2, v1, i32(74924))
 		mem = m.memory
 		{
 			t6 := int32(load32(mem, uint32(v0)))
@@ -86826,7 +86866,7 @@ func (m *Module) _on_incarnation(v0, v1, v2 int32) {
 			mem[uint32(v0+i32(11217))] = byte(i32(1))
 			t15 := int32(load32(mem, uint32(v0)))
 			v1 = t15
-			store32(mem, uint64(uint32(v3))+12, uint32(i32(56505)))
+			store32(mem, uint64(uint32(v3))+12, uint32(i32(56563)))
 			m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 			mem = m.memory
 			{
@@ -87017,7 +87057,7 @@ func (m *Module) _on_lives(v0, v1, v2 int32) {
 		mem[uint32(v0+i32(11217))] = byte(v5)
 		t13 := int32(load32(mem, uint32(v0)))
 		v1 = t13
-		store32(mem, uint64(uint32(v3))+12, uint32(i32(56505)))
+		store32(mem, uint64(uint32(v3))+12, uint32(i32(56563)))
 		m._rlk_encode_args(v1+i32(48), i32(1), v3+i32(12), i32(0))
 		mem = m.memory
 		{
@@ -87105,7 +87145,7 @@ func (m *Module) _rlk_restart_guard_finish(v0 int32, v1, v2 int64) {
 		if t17 != 0 {
 			goto l0
 		}
-		t18 := m._strcspn(v0+i32(11152), i32(74657))
+		t18 := m._strcspn(v0+i32(11152), i32(74715))
 		mem = m.memory
 		v5 = t18
 		if v5 == 0 {
@@ -87173,7 +87213,7 @@ l0:
 	store64(mem, uint64(uint32(v3))+192, uint64(v2))
 	mem[uint64(uint32(v3))+200] = byte(v10)
 	t31 := v3
-	p30 := i32(74866)
+	p30 := i32(74924)
 	if v5 != 0 {
 		p30 = v0 + v5<<6 + i32(8182)
 	}
@@ -87375,7 +87415,7 @@ l0:
 	m.___stack_pointer = v1 + i32(16)
 	return v2
 }
-func (m *Module) fn868(v0, v1, v2 int32) {
+func (m *Module) fn876(v0, v1, v2 int32) {
 	var v3, v4 int32
 	var v5, v6 int64
 	t0 := m.___stack_pointer
@@ -87445,7 +87485,7 @@ func (m *Module) fn868(v0, v1, v2 int32) {
 			mem = m.memory
 			goto l0
 		}
-		m._rlk_link_unexpected(v0, i32(56505))
+		m._rlk_link_unexpected(v0, i32(56563))
 		mem = m.memory
 		goto l0
 	l3:
@@ -87454,7 +87494,7 @@ func (m *Module) fn868(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(16)
 }
-func (m *Module) fn869(v0, v1, v2 int32) {
+func (m *Module) fn877(v0, v1, v2 int32) {
 	var v3, v4, v5 int32
 	var v6 int64
 	t0 := m.___stack_pointer
@@ -87505,7 +87545,7 @@ func (m *Module) fn869(v0, v1, v2 int32) {
 				{
 					t11 := int64(load64(mem, uint32(v0+i32(9760))))
 					if t11 != i64(0) {
-						t14 := m.fn870(v0, v3+i32(48))
+						t14 := m.fn878(v0, v3+i32(48))
 						mem = m.memory
 						v1 = t14
 						t15 := int64(load64(mem, uint64(uint32(v3))+48))
@@ -87532,22 +87572,22 @@ func (m *Module) fn869(v0, v1, v2 int32) {
 								store32(mem, uint32(v3+i32(16)), uint32(t20))
 								store64(mem, uint64(uint32(v3))+8, uint64(v6))
 								store32(mem, uint32(v3), uint32(v0+i32(10851)))
-								_ = m._snprintf(v3+i32(96), i32(160), i32(51269), v3)
+								_ = m._snprintf(v3+i32(96), i32(160), i32(51327), v3)
 								mem = m.memory
 								{
 									t22 := int32(mem[uint64(uint32(v0))+9872])
 									if t22 == 0 {
-										store32(mem, uint64(uint32(v3))+72, uint32(i32(52508)))
+										store32(mem, uint64(uint32(v3))+72, uint32(i32(52566)))
 										store32(mem, uint64(uint32(v3))+64, uint32(v1))
-										store32(mem, uint64(uint32(v3))+60, uint32(i32(54052)))
+										store32(mem, uint64(uint32(v3))+60, uint32(i32(54110)))
 										store32(mem, uint64(uint32(v3))+68, uint32(v3+i32(96)))
 										m._rlk_link_ask(v0, i32(162), i32(4), v3+i32(60), i32(0))
 										mem = m.memory
 										goto l0
 									}
-									store32(mem, uint64(uint32(v3))+88, uint32(i32(54548)))
+									store32(mem, uint64(uint32(v3))+88, uint32(i32(54606)))
 									store32(mem, uint64(uint32(v3))+80, uint32(v1))
-									store32(mem, uint64(uint32(v3))+76, uint32(i32(54052)))
+									store32(mem, uint64(uint32(v3))+76, uint32(i32(54110)))
 									store32(mem, uint64(uint32(v3))+92, uint32(v0+i32(9880)))
 									store32(mem, uint64(uint32(v3))+84, uint32(v3+i32(96)))
 									m._rlk_link_ask(v0, i32(162), i32(5), v3+i32(76), i32(0))
@@ -87584,7 +87624,7 @@ func (m *Module) fn869(v0, v1, v2 int32) {
 					goto l0
 				}
 			default:
-				m._rlk_link_unexpected(v0, i32(54052))
+				m._rlk_link_unexpected(v0, i32(54110))
 				mem = m.memory
 				goto l0
 			case 5:
@@ -87612,7 +87652,7 @@ func (m *Module) fn869(v0, v1, v2 int32) {
 l0:
 	m.___stack_pointer = v3 + i32(256)
 }
-func (m *Module) fn870(v0, v1 int32) int32 {
+func (m *Module) fn878(v0, v1 int32) int32 {
 	var v2, v3, v4, v5, v6, v7, v8, v9 int32
 	var v10, v11 int64
 	mem := m.memory
@@ -87766,7 +87806,7 @@ l11:
 	store64(mem, uint32(v1), uint64(v10))
 	return i32(1)
 }
-func (m *Module) fn871(v0, v1, v2 int32) {
+func (m *Module) fn879(v0, v1, v2 int32) {
 	var v3 int32
 	var v4 int64
 	var v5 int32
@@ -87791,7 +87831,7 @@ func (m *Module) fn871(v0, v1, v2 int32) {
 				mem = m.memory
 				goto l0
 			case 1:
-				_ = m.fn870(v0, v3)
+				_ = m.fn878(v0, v3)
 				mem = m.memory
 				t4 := int64(load64(mem, uint32(v3)))
 				v4 = t4
@@ -87824,21 +87864,21 @@ func (m *Module) fn871(v0, v1, v2 int32) {
 			l6:
 				store64(mem, uint32(v0+i32(9760)), uint64(i64(0)))
 				store32(mem, uint64(uint32(v0))+9876, uint32(v1+i32(1)))
-				store32(mem, uint64(uint32(v3))+28, uint32(i32(56505)))
+				store32(mem, uint64(uint32(v3))+28, uint32(i32(56563)))
 				m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 				mem = m.memory
-				store32(mem, uint64(uint32(v3))+20, uint32(i32(54063)))
-				store32(mem, uint64(uint32(v3))+16, uint32(i32(58654)))
-				store32(mem, uint64(uint32(v3))+12, uint32(i32(54548)))
-				store32(mem, uint64(uint32(v3))+8, uint32(i32(58654)))
+				store32(mem, uint64(uint32(v3))+20, uint32(i32(54121)))
+				store32(mem, uint64(uint32(v3))+16, uint32(i32(58712)))
+				store32(mem, uint64(uint32(v3))+12, uint32(i32(54606)))
+				store32(mem, uint64(uint32(v3))+8, uint32(i32(58712)))
 				store32(mem, uint64(uint32(v3))+4, uint32(v5))
-				store32(mem, uint32(v3), uint32(i32(54052)))
+				store32(mem, uint32(v3), uint32(i32(54110)))
 				m._rlk_link_ask(v0, i32(164), i32(6), v3, i32(0))
 				goto l0
 			}
 		}
 	l4:
-		m._rlk_link_unexpected(v0, i32(47170))
+		m._rlk_link_unexpected(v0, i32(47228))
 	}
 l0:
 	m.___stack_pointer = v3 + i32(32)
@@ -87866,7 +87906,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
 	store32(mem, uint32(v2), uint32(v2+i32(56)))
-	v4 = i32(74866)
+	v4 = i32(74924)
 	{
 		if v3 != i32(1) {
 			goto l0
@@ -87876,7 +87916,7 @@ func (m *Module) _rlk_restart_guard_read_history(v0, v1 int32) {
 		t3 := m._strlen(v4)
 		mem = m.memory
 		t4 := int32(load32(mem, uint64(uint32(v1))+24))
-		p5 := i32(74866)
+		p5 := i32(74924)
 		if t3 == t4 {
 			p5 = v4
 		}
@@ -87888,7 +87928,7 @@ l0:
 l4:
 	{
 		{
-			t6 := m._strspn(v4, i32(59174))
+			t6 := m._strspn(v4, i32(59232))
 			mem = m.memory
 			v5 = t6
 			if uint32(v5+i32(-17)) < uint32(i32(-16)) {
@@ -88073,15 +88113,15 @@ func (m *Module) _check_and_finish(v0 int32) {
 			store32(mem, uint32(v1), uint32(v0+i32(10851)))
 			_ = m._snprintf(v1+i32(64), i32(160), i32(35046), v1)
 			mem = m.memory
-			store32(mem, uint64(uint32(v1))+56, uint32(i32(63914)))
-			store32(mem, uint64(uint32(v1))+52, uint32(i32(61690)))
-			store32(mem, uint64(uint32(v1))+48, uint32(i32(58654)))
+			store32(mem, uint64(uint32(v1))+56, uint32(i32(63972)))
+			store32(mem, uint64(uint32(v1))+52, uint32(i32(61748)))
+			store32(mem, uint64(uint32(v1))+48, uint32(i32(58712)))
 			store32(mem, uint64(uint32(v1))+44, uint32(v2))
 			store32(mem, uint64(uint32(v1))+40, uint32(v2))
-			store32(mem, uint64(uint32(v1))+36, uint32(i32(59883)))
-			t8 := int32(load32(mem, uint64(uint32(i32(81264)))+16))
+			store32(mem, uint64(uint32(v1))+36, uint32(i32(59941)))
+			t8 := int32(load32(mem, uint64(uint32(i32(81328)))+16))
 			store32(mem, uint64(uint32(v1))+32, uint32(t8))
-			store32(mem, uint64(uint32(v1))+28, uint32(i32(56066)))
+			store32(mem, uint64(uint32(v1))+28, uint32(i32(56124)))
 			store32(mem, uint64(uint32(v1))+60, uint32(v1+i32(64)))
 			m._rlk_link_ask(v0, i32(166), i32(9), v1+i32(28), i32(0))
 			mem = m.memory
@@ -88126,7 +88166,7 @@ func (m *Module) _on_checked(v0, v1, v2 int32) {
 			}
 			{
 				t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-				t6 := m._rlk_wire_is_error(t5, i32(58262))
+				t6 := m._rlk_wire_is_error(t5, i32(58320))
 				if t6 == 0 {
 					goto l5
 				}
@@ -88156,9 +88196,9 @@ func (m *Module) _rlk_restart_guard_run_script(v0, v1, v2, v3, v4 int32) {
 	store64(mem, uint64(uint32(v5))+184, uint64(i64(0)))
 	store64(mem, uint64(uint32(v5))+176, uint64(i64(0)))
 	memory_zero(mem, uint32(v5+i32(80)), uint32(i32(88)))
-	store32(mem, uint64(uint32(v5))+40, uint32(i32(61690)))
+	store32(mem, uint64(uint32(v5))+40, uint32(i32(61748)))
 	store32(mem, uint64(uint32(v5))+36, uint32(v2))
-	store32(mem, uint64(uint32(v5))+32, uint32(i32(56066)))
+	store32(mem, uint64(uint32(v5))+32, uint32(i32(56124)))
 	{
 		{
 			t1 := int32(load32(mem, uint64(uint32(v0))+11728))
@@ -88179,17 +88219,17 @@ l1:
 	t4 := m._rlk_server_info_durable(v0)
 	mem = m.memory
 	t6 := v5
-	p5 := i32(63914)
+	p5 := i32(63972)
 	if t4 != 0 {
-		p5 = i32(61690)
+		p5 = i32(61748)
 	}
 	store32(mem, uint64(uint32(t6))+52, uint32(p5))
 	t7 := m._rlk_server_info_loaded_all(v0)
 	mem = m.memory
 	t9 := v5
-	p8 := i32(63914)
+	p8 := i32(63972)
 	if t7 != 0 {
-		p8 = i32(61690)
+		p8 = i32(61748)
 	}
 	store32(mem, uint64(uint32(t9))+56, uint32(p8))
 	store32(mem, uint64(uint32(v5))+64, uint32(v5+i32(80)))
@@ -88274,7 +88314,7 @@ func (m *Module) _rlk_restart_guard_by_script(v0 int32) {
 	t1 := m._rlk_mismatch_args(v0, v1+i32(4))
 	v2 = t1
 	m._rlk_term_record_identify(v0)
-	t2 := int32(load32(m.memory, uint64(uint32(i32(81264)))+64))
+	t2 := int32(load32(m.memory, uint64(uint32(i32(81328)))+64))
 	m._rlk_restart_guard_run_script(v0, i32(167), t2, v1+i32(4), v2)
 	m.___stack_pointer = v1 + i32(16)
 }
@@ -88357,21 +88397,21 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 					v1 = v0 + i32(9876)
 					t16 := int32(load32(mem, uint32(v1)))
 					store32(mem, uint32(v1), uint32(t16+i32(1)))
-					store32(mem, uint64(uint32(v3))+28, uint32(i32(56505)))
+					store32(mem, uint64(uint32(v3))+28, uint32(i32(56563)))
 					m._rlk_link_ask(v0, i32(163), i32(1), v3+i32(28), i32(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(v3))+24, uint32(i32(54063)))
-					store32(mem, uint64(uint32(v3))+20, uint32(i32(58654)))
-					store32(mem, uint64(uint32(v3))+16, uint32(i32(54548)))
-					store32(mem, uint64(uint32(v3))+12, uint32(i32(58654)))
+					store32(mem, uint64(uint32(v3))+24, uint32(i32(54121)))
+					store32(mem, uint64(uint32(v3))+20, uint32(i32(58712)))
+					store32(mem, uint64(uint32(v3))+16, uint32(i32(54606)))
+					store32(mem, uint64(uint32(v3))+12, uint32(i32(58712)))
 					store32(mem, uint64(uint32(v3))+8, uint32(v5))
-					store32(mem, uint64(uint32(v3))+4, uint32(i32(54052)))
+					store32(mem, uint64(uint32(v3))+4, uint32(i32(54110)))
 					m._rlk_link_ask(v0, i32(164), i32(6), v3+i32(4), i32(0))
 					mem = m.memory
 					goto l0
 				}
 			l4:
-				v5 = i32(47382)
+				v5 = i32(47440)
 				t17 := int32(mem[uint32(v4+i32(59))])
 				if t17 != 0 {
 					goto l3
@@ -88384,7 +88424,7 @@ func (m *Module) _on_enrolled(v0, v1, v2 int32) {
 				if t19 != 0 {
 					goto l5
 				}
-				v5 = i32(48312)
+				v5 = i32(48370)
 			}
 		l3:
 			m._rlk_server_error_about(v0, v0+i32(9556), v5, i32(0), v1, i32(4))
@@ -88406,7 +88446,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 	v6 = i32(0)
 	mem := m.memory
 	{
-		p0 := i32(81600)
+		p0 := i32(81664)
 		if v3 != 0 {
 			p0 = v2
 		}
@@ -88417,7 +88457,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 			p1 = v3
 		}
 		v2 = p1
-		t3 := m._memmem(t2, v2, i32(81664), i32(26))
+		t3 := m._memmem(t2, v2, i32(81728), i32(26))
 		mem = m.memory
 		v8 = t3
 		p4 := v2
@@ -88428,7 +88468,7 @@ func (m *Module) _quote(v0, v1, v2, v3, v4, v5 int32) {
 		if v9 == 0 {
 			goto l0
 		}
-		p5 := i32(81632)
+		p5 := i32(81696)
 		if v3 != 0 {
 			p5 = v4
 		}
@@ -88634,9 +88674,9 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 	default:
 		goto l3
 	case 2:
-		t2 := int64(load64(mem, uint64(uint32(i32(0)))+65786))
+		t2 := int64(load64(mem, uint64(uint32(i32(0)))+65844))
 		store64(mem, uint32(v0+i32(8)), uint64(t2))
-		t3 := int64(load64(mem, uint64(uint32(i32(0)))+65778))
+		t3 := int64(load64(mem, uint64(uint32(i32(0)))+65836))
 		store64(mem, uint32(v0), uint64(t3))
 		goto l3
 	case 1:
@@ -88644,7 +88684,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		goto l3
 	case 0:
 		{
-			t4 := m._strstr(v1, i32(81691))
+			t4 := m._strstr(v1, i32(81755))
 			mem = m.memory
 			v4 = t4
 			if v4 == 0 {
@@ -88770,7 +88810,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 		{
 			{
-				t24 := m._strstr(v1, i32(81701))
+				t24 := m._strstr(v1, i32(81765))
 				mem = m.memory
 				v1 = t24
 				if v1 != 0 {
@@ -88786,7 +88826,7 @@ func (m *Module) _rlk_rights_missing(v0, v1, v2 int32) {
 		}
 	l11:
 		t26 := v1
-		v4 = i32(81264) + v2<<4
+		v4 = i32(81328) + v2<<4
 		t27 := int32(load32(mem, uint64(uint32(v4))+12))
 		if uint32(t26) >= uint32(t27) {
 			goto l3
@@ -88832,7 +88872,7 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		l3:
 			{
 				{
-					t5 := m._strcspn(v4, i32(74657))
+					t5 := m._strcspn(v4, i32(74715))
 					mem = m.memory
 					v6 = t5
 					if v6 != v5 {
@@ -88867,9 +88907,9 @@ func (m *Module) _rlk_rights_note(v0, v1 int32) {
 		}
 		store32(mem, uint64(uint32(v2))+4, uint32(v1))
 		t14 := v2
-		p13 := i32(74866)
+		p13 := i32(74924)
 		if v3 != 0 {
-			p13 = i32(74657)
+			p13 = i32(74715)
 		}
 		store32(mem, uint32(t14), uint32(p13))
 		_ = m._snprintf(v0+v3, i32(128)-v3, i32(34875), v2)
@@ -88885,7 +88925,7 @@ func (m *Module) _rlk_rights_forbid(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_reply_says(v0, i32(48917))
+		t1 := m._rlk_reply_says(v0, i32(48975))
 		v1 = t1
 	}
 l0:
@@ -88895,7 +88935,7 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._strncmp(v0, i32(48913), i32(19))
+		t0 := m._strncmp(v0, i32(48971), i32(19))
 		if t0 == 0 {
 			goto l0
 		}
@@ -88903,7 +88943,7 @@ func (m *Module) _rlk_rights_forbid_scripts(v0 int32) int32 {
 		if t1 == 0 {
 			goto l0
 		}
-		t2 := m._rlk_reply_denies(v0, i32(73547))
+		t2 := m._rlk_reply_denies(v0, i32(73605))
 		v1 = t2
 	}
 l0:
@@ -88965,7 +89005,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 	mem[uint32(v1)] = byte(i32(0))
 	mem[uint64(uint32(v4))+32] = byte(i32(0))
 	{
-		t1 := m._strncmp(v2, i32(74441), i32(6))
+		t1 := m._strncmp(v2, i32(74499), i32(6))
 		mem = m.memory
 		if t1 != 0 {
 			goto l0
@@ -88976,7 +89016,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(6)
-		t3 := m._strspn(v2, i32(59174))
+		t3 := m._strspn(v2, i32(59232))
 		mem = m.memory
 		v2 = v2 + t3
 		t4 := m._strrchr(v2, i32(58))
@@ -88990,7 +89030,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v2 = v2 + i32(1)
-		t6 := m._strspn(v2, i32(59033))
+		t6 := m._strspn(v2, i32(59091))
 		mem = m.memory
 		t7 := int32(mem[uint32(v2+t6)])
 		if t7 != 0 {
@@ -89000,7 +89040,7 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		if t8 == 0 {
 			goto l0
 		}
-		t9 := m._strspn(v5+i32(1), i32(59174))
+		t9 := m._strspn(v5+i32(1), i32(59232))
 		mem = m.memory
 		t10 := int32(mem[uint32(t9+v5+i32(1))])
 		if t10 != 0 {
@@ -89035,15 +89075,15 @@ func (m *Module) _quote_shard(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+8, uint32(v2))
 		store32(mem, uint64(uint32(v4))+4, uint32(v6))
 		t16 := v4
-		p15 := i32(74866)
+		p15 := i32(74924)
 		if v0 != 0 {
-			p15 = i32(0xccaa)
+			p15 = i32(52452)
 		}
 		store32(mem, uint64(uint32(t16))+12, uint32(p15))
 		t18 := v4
-		p17 := i32(74866)
+		p17 := i32(74924)
 		if v0 != 0 {
-			p17 = i32(52407)
+			p17 = i32(52465)
 		}
 		store32(mem, uint32(t18), uint32(p17))
 		t19 := m._snprintf(v4+i32(32), i32(192), i32(34715), v4)
@@ -89104,17 +89144,17 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn889(v0, v1, v2, v3, v4+i32(8))
+	m.fn897(v0, v1, v2, v3, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
-func (m *Module) fn889(v0, v1, v2, v3, v4 int32) {
+func (m *Module) fn897(v0, v1, v2, v3, v4 int32) {
 	var v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v5 = t0 - i32(880)
 	m.___stack_pointer = v5
 	t1 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	v6 = t1
-	p2 := i32(74866)
+	p2 := i32(74924)
 	if v6 != 0 {
 		p2 = v6
 	}
@@ -89127,7 +89167,7 @@ func (m *Module) fn889(v0, v1, v2, v3, v4 int32) {
 	t5 := int32(load32(m.memory, uint64(uint32(v2))+28))
 	t6 := v5 + i32(96)
 	v10 = t5
-	p7 := i32(74866)
+	p7 := i32(74924)
 	if v10 != 0 {
 		p7 = v10
 	}
@@ -89158,7 +89198,7 @@ func (m *Module) fn889(v0, v1, v2, v3, v4 int32) {
 		}
 	l2:
 		t13 := m._strlen(v3)
-		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(81632), i32(0))
+		m._quote(v5+i32(96)|i32(1), i32(127), v3, t13, i32(81696), i32(0))
 	}
 l0:
 	{
@@ -89167,7 +89207,7 @@ l0:
 			goto l3
 		}
 		store32(m.memory, uint64(uint32(v5))+80, uint32(v5+i32(96)))
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74545), v5+i32(80))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74603), v5+i32(80))
 		t16 := m._strlen(v8)
 		v9 = t16
 		t18 := v1
@@ -89184,19 +89224,19 @@ l3:
 			goto l4
 		}
 		{
-			t20 := m._rlk_wire_is_error(v6, i32(58149))
+			t20 := m._rlk_wire_is_error(v6, i32(58207))
 			if t20 != 0 {
 				goto l5
 			}
-			t21 := m._rlk_wire_is_error(v6, i32(56071))
+			t21 := m._rlk_wire_is_error(v6, i32(56129))
 			if t21 != 0 {
 				goto l5
 			}
-			t22 := m._rlk_wire_is_error(v6, i32(54694))
+			t22 := m._rlk_wire_is_error(v6, i32(54752))
 			if t22 != 0 {
 				goto l5
 			}
-			t23 := m._rlk_wire_is_error(v6, i32(54671))
+			t23 := m._rlk_wire_is_error(v6, i32(54729))
 			if t23 != 0 {
 				goto l5
 			}
@@ -89206,7 +89246,7 @@ l3:
 			}
 		}
 	l5:
-		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74597), i32(0))
+		_ = m._snprintf(v1+v9+i32(4), i32(192)-v9, i32(74655), i32(0))
 		t26 := m._strlen(v8)
 		v9 = t26
 		store32(m.memory, uint32(v1), uint32(i32(61)))
@@ -89221,10 +89261,10 @@ l4:
 		v7 = t28
 		switch v7 + i32(-19) {
 		case 4:
-			_ = m._snprintf(v9, v2, i32(48188), i32(0))
+			_ = m._snprintf(v9, v2, i32(48246), i32(0))
 			goto l9
 		case 0:
-			_ = m._snprintf(v9, v2, i32(47707), i32(0))
+			_ = m._snprintf(v9, v2, i32(47765), i32(0))
 			goto l9
 		default:
 			t31 := v9
@@ -89251,11 +89291,11 @@ l10:
 	{
 		{
 			{
-				t38 := m._strncmp(v6, i32(74441), i32(6))
+				t38 := m._strncmp(v6, i32(74499), i32(6))
 				if t38 != 0 {
 					goto l11
 				}
-				v7 = i32(58149)
+				v7 = i32(58207)
 				goto l12
 			}
 		l11:
@@ -89264,7 +89304,7 @@ l10:
 			if t39 != 0 {
 				goto l12
 			}
-			v7 = i32(54035)
+			v7 = i32(54093)
 			t40 := m._rlk_reply_says(v6, i32(28219))
 			if t40 == 0 {
 				goto l13
@@ -89308,7 +89348,7 @@ l10:
 			if uint32(v8) > uint32(i32(64)) {
 				goto l13
 			}
-			m._quote(v5+i32(608), i32(65), v3, v8, i32(81728), i32(0))
+			m._quote(v5+i32(608), i32(65), v3, v8, i32(81792), i32(0))
 			store32(m.memory, uint64(uint32(v5))+48, uint32(v7))
 			store32(m.memory, uint64(uint32(v5))+56, uint32(v5+i32(688)))
 			store32(m.memory, uint64(uint32(v5))+52, uint32(v5+i32(608)))
@@ -89336,11 +89376,11 @@ l17:
 	{
 		{
 			{
-				t50 := m._strncmp(v6, i32(74441), i32(6))
+				t50 := m._strncmp(v6, i32(74499), i32(6))
 				if t50 != 0 {
 					goto l18
 				}
-				v7 = i32(58149)
+				v7 = i32(58207)
 				goto l19
 			}
 		l18:
@@ -89349,7 +89389,7 @@ l17:
 			if t51 != 0 {
 				goto l19
 			}
-			v7 = i32(54035)
+			v7 = i32(54093)
 			t52 := m._rlk_reply_says(v6, i32(28219))
 			if t52 == 0 {
 				goto l20
@@ -89384,7 +89424,7 @@ l17:
 			}
 			store32(m.memory, uint64(uint32(v5))+16, uint32(v7))
 			t61 := v5
-			p60 := i32(48326)
+			p60 := i32(48384)
 			if v8 == i32(50) {
 				p60 = i32(43187)
 			}
@@ -89415,7 +89455,7 @@ func (m *Module) _rlk_server_error_about(v0, v1, v2, v3, v4, v5 int32) {
 	m.___stack_pointer = v6
 	mem := m.memory
 	store32(mem, uint32(v6), uint32(v2))
-	m._rlk_node_error_set(v1, v3, i32(74566), v6)
+	m._rlk_node_error_set(v1, v3, i32(74624), v6)
 	mem = m.memory
 	t1 := v6
 	v3 = v0 + i32(892)
@@ -89453,7 +89493,7 @@ l0:
 	}
 l1:
 	store32(mem, uint32(v6+i32(28)), uint32(v2))
-	m.fn889(v0, v1, v4, v5, v6+i32(8))
+	m.fn897(v0, v1, v4, v5, v6+i32(8))
 	m.___stack_pointer = v6 + i32(32)
 }
 func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
@@ -89489,7 +89529,7 @@ func (m *Module) _rlk_server_error(v0, v1, v2, v3 int32) {
 	}
 l0:
 	store32(mem, uint32(v4+i32(28)), uint32(v5))
-	m.fn889(v0, v1, v2, v6, v4+i32(8))
+	m.fn897(v0, v1, v2, v6, v4+i32(8))
 	m.___stack_pointer = v4 + i32(32)
 }
 func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
@@ -89504,28 +89544,28 @@ func (m *Module) _rlk_server_error_quote(v0, v1, v2 int32) {
 		v5 = t1
 		switch v5 + i32(-19) {
 		case 4:
-			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48218))
+			t2 := int64(load64(mem, uint64(uint32(i32(0)))+48276))
 			store64(mem, uint32(v4+i32(30)), uint64(t2))
-			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48212))
+			t3 := int64(load64(mem, uint64(uint32(i32(0)))+48270))
 			store64(mem, uint32(v4+i32(24)), uint64(t3))
-			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48204))
+			t4 := int64(load64(mem, uint64(uint32(i32(0)))+48262))
 			store64(mem, uint32(v4+i32(16)), uint64(t4))
-			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48196))
+			t5 := int64(load64(mem, uint64(uint32(i32(0)))+48254))
 			store64(mem, uint32(v4+i32(8)), uint64(t5))
-			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48188))
+			t6 := int64(load64(mem, uint64(uint32(i32(0)))+48246))
 			store64(mem, uint32(v4), uint64(t6))
 			store32(mem, uint32(v0), uint32(v5))
 			return
 		case 0:
-			t7 := int64(load64(mem, uint64(uint32(i32(0)))+47738))
+			t7 := int64(load64(mem, uint64(uint32(i32(0)))+47796))
 			store64(mem, uint32(v4+i32(31)), uint64(t7))
-			t8 := int64(load64(mem, uint64(uint32(i32(0)))+47731))
+			t8 := int64(load64(mem, uint64(uint32(i32(0)))+47789))
 			store64(mem, uint32(v4+i32(24)), uint64(t8))
-			t9 := int64(load64(mem, uint64(uint32(i32(0)))+47723))
+			t9 := int64(load64(mem, uint64(uint32(i32(0)))+47781))
 			store64(mem, uint32(v4+i32(16)), uint64(t9))
-			t10 := int64(load64(mem, uint64(uint32(i32(0)))+47715))
+			t10 := int64(load64(mem, uint64(uint32(i32(0)))+47773))
 			store64(mem, uint32(v4+i32(8)), uint64(t10))
-			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47707))
+			t11 := int64(load64(mem, uint64(uint32(i32(0)))+47765))
 			store64(mem, uint32(v4), uint64(t11))
 			store32(mem, uint32(v0), uint32(v5))
 			return
@@ -89552,7 +89592,7 @@ func (m *Module) _rlk_server_error_note_right(v0, v1, v2 int32) {
 	t1 := int32(load32(m.memory, uint64(uint32(v1))+28))
 	t2 := v3
 	v1 = t1
-	p3 := i32(74866)
+	p3 := i32(74924)
 	if v1 != 0 {
 		p3 = v1
 	}
@@ -89564,19 +89604,19 @@ func (m *Module) _rlk_server_error_is_temporary(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(1)
 	{
-		t0 := m._rlk_wire_is_error(v0, i32(52471))
+		t0 := m._rlk_wire_is_error(v0, i32(52529))
 		if t0 != 0 {
 			goto l0
 		}
-		t1 := m._rlk_wire_is_error(v0, i32(56455))
+		t1 := m._rlk_wire_is_error(v0, i32(56513))
 		if t1 != 0 {
 			goto l0
 		}
-		t2 := m._rlk_wire_is_error(v0, i32(54683))
+		t2 := m._rlk_wire_is_error(v0, i32(54741))
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := m._rlk_wire_is_error(v0, i32(52493))
+		t3 := m._rlk_wire_is_error(v0, i32(52551))
 		v1 = t3
 	}
 l0:
@@ -89626,7 +89666,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 		mem[uint32(v0+i32(10849))] = byte(i32(1))
 		t2 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t2, i32(49848), v0+i32(10851))
+		_ = m._info_field(t2, i32(49906), v0+i32(10851))
 		mem = m.memory
 		{
 			t4 := int32(load32(mem, uint64(uint32(v1))+28))
@@ -89649,13 +89689,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			if t8 == 0 {
 				goto l2
 			}
-			m._rlk_node_error_set(v0+i32(9556), i32(34), i32(51385), i32(0))
+			m._rlk_node_error_set(v0+i32(9556), i32(34), i32(51443), i32(0))
 			mem = m.memory
 		}
 	l2:
 		{
 			t9 := int32(load32(mem, uint64(uint32(v1))+28))
-			t10 := m._info_field(t9, i32(46420), v2)
+			t10 := m._info_field(t9, i32(46478), v2)
 			mem = m.memory
 			if t10 == 0 {
 				goto l3
@@ -89673,7 +89713,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			if t13 == 0 {
 				goto l4
 			}
-			t14 := m._memcmp(v2, i32(59930), i32(3))
+			t14 := m._memcmp(v2, i32(59988), i32(3))
 			mem = m.memory
 			t15 := v0 + i32(10779)
 			var p16 int32
@@ -89700,13 +89740,13 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		}
 	l5:
 		t22 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t22, i32(49775), v0+i32(10784))
+		_ = m._info_field(t22, i32(49833), v0+i32(10784))
 		mem = m.memory
 		{
 			{
 				t24 := int32(load32(mem, uint64(uint32(v1))+28))
 				v4 = t24
-				t25 := m._info_field(v4, i32(51428), v2+i32(64))
+				t25 := m._info_field(v4, i32(51486), v2+i32(64))
 				mem = m.memory
 				if t25 != 0 {
 					goto l6
@@ -89716,7 +89756,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 			}
 		l6:
 			v5 = i32(0)
-			t26 := m._memcmp(v2+i32(64), i32(59930), i32(3))
+			t26 := m._memcmp(v2+i32(64), i32(59988), i32(3))
 			mem = m.memory
 			if t26 != 0 {
 				goto l7
@@ -89731,7 +89771,7 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 				goto l7
 			}
 			v5 = i32(0)
-			t29 := m._info_field(v4, i32(50536), v2+i32(64))
+			t29 := m._info_field(v4, i32(50594), v2+i32(64))
 			mem = m.memory
 			if t29 == 0 {
 				goto l7
@@ -89748,16 +89788,16 @@ func (m *Module) _rlk_server_info_info(v0, v1 int32) {
 		t32 := int32(mem[uint32(v6)])
 		mem[uint32(v6)] = byte(t32 | v5)
 		v5 = v0 + i32(10782)
-		t33 := m._info_field(v4, i32(54899), v2+i32(64))
+		t33 := m._info_field(v4, i32(54957), v2+i32(64))
 		mem = m.memory
 		t34 := int32(mem[uint32(v5)])
 		mem[uint32(v5)] = byte(t33 | t34)
 		t35 := int32(load32(mem, uint64(uint32(v1))+28))
 		v4 = v0 + i32(10648)
-		_ = m._info_field(t35, i32(47656), v4)
+		_ = m._info_field(t35, i32(47714), v4)
 		mem = m.memory
 		t37 := int32(load32(mem, uint64(uint32(v1))+28))
-		_ = m._info_field(t37, i32(47667), v4)
+		_ = m._info_field(t37, i32(47725), v4)
 		mem = m.memory
 		t39 := int32(load32(mem, uint64(uint32(v1))+28))
 		_ = m._info_field(t39, i32(26529), v0+i32(10712))
@@ -89806,7 +89846,7 @@ l2:
 			}
 			v4 = i32(1)
 			v0 = v6 + i32(1)
-			t4 := m._strcspn(v0, i32(74861))
+			t4 := m._strcspn(v0, i32(74919))
 			v6 = t4
 			store32(m.memory, uint64(uint32(v3))+4, uint32(v0))
 			store32(m.memory, uint32(v3), uint32(v6))
@@ -89859,7 +89899,7 @@ l1:
 		store32(m.memory, uint32(v4), uint32(t5))
 		goto l0
 	case 2:
-		t6 := m._memcmp(i32(51931), v1, v2)
+		t6 := m._memcmp(i32(51989), v1, v2)
 		if t6 != 0 {
 			goto l5
 		}
@@ -89873,7 +89913,7 @@ l1:
 l5:
 	m._rlk_server_text(v0, v4, i32(64), v1, v2)
 	store32(m.memory, uint32(v3), uint32(v4))
-	m._rlk_node_error_set(v0+i32(9556), i32(32), i32(73458), v3)
+	m._rlk_node_error_set(v0+i32(9556), i32(32), i32(73516), v3)
 	goto l0
 l6:
 	store64(m.memory, uint64(uint32(v0))+10584, uint64(i64(27412377182954866)))
@@ -89894,7 +89934,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		}
 		{
 			t2 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t3 := m._info_field(t2, i32(46420), v2)
+			t3 := m._info_field(t2, i32(46478), v2)
 			if t3 == 0 {
 				goto l1
 			}
@@ -89906,7 +89946,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 	l1:
 		{
 			t5 := int32(load32(m.memory, uint64(uint32(v1))+28))
-			t6 := m._info_field(t5, i32(49775), v2)
+			t6 := m._info_field(t5, i32(49833), v2)
 			if t6 != 0 {
 				goto l2
 			}
@@ -89929,7 +89969,7 @@ func (m *Module) _rlk_server_info_has_stayed_master(v0, v1 int32) int32 {
 		if t9 == 0 {
 			goto l0
 		}
-		t10 := m._memcmp(v2, i32(59930), i32(3))
+		t10 := m._memcmp(v2, i32(59988), i32(3))
 		var p11 int32
 		if t10 == 0 {
 			p11 = 1
@@ -89998,7 +90038,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 			}
 		l2:
 			{
-				t15 := m._strcmp(v4, i32(51373))
+				t15 := m._strcmp(v4, i32(51431))
 				mem = m.memory
 				if t15 != 0 {
 					goto l3
@@ -90033,7 +90073,7 @@ func (m *Module) _rlk_server_info_config(v0, v1 int32) {
 				goto l1
 			}
 		l4:
-			t25 := m._strcmp(v4, i32(46564))
+			t25 := m._strcmp(v4, i32(46622))
 			mem = m.memory
 			if t25 != 0 {
 				goto l1
@@ -90122,7 +90162,7 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				}
 			l3:
 				{
-					t15 := m._strcmp(v10, i32(47741))
+					t15 := m._strcmp(v10, i32(47799))
 					mem = m.memory
 					if t15 != 0 {
 						goto l4
@@ -90135,7 +90175,7 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				}
 			l4:
 				{
-					t18 := m._strcmp(v10, i32(46420))
+					t18 := m._strcmp(v10, i32(46478))
 					mem = m.memory
 					if t18 != 0 {
 						goto l5
@@ -90152,7 +90192,7 @@ func (m *Module) _rlk_server_info_hello(v0, v1 int32) {
 				if t21 != 0 {
 					goto l1
 				}
-				m._rlk_node_error_set(v6, i32(34), i32(51385), i32(0))
+				m._rlk_node_error_set(v6, i32(34), i32(51443), i32(0))
 				mem = m.memory
 			}
 		l1:
@@ -90294,12 +90334,12 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 		if t0 != 0 {
 			goto l0
 		}
-		v1 = i32(54611)
+		v1 = i32(54669)
 		t1 := int32(m.memory[uint32(v0+i32(10849))])
 		if t1 != 0 {
 			goto l0
 		}
-		v1 = i32(54656)
+		v1 = i32(54714)
 		t2 := int32(m.memory[uint64(uint32(v0))+11272])
 		if t2 == 0 {
 			goto l0
@@ -90316,10 +90356,10 @@ func (m *Module) _rlk_server_info_unseen(v0 int32) int32 {
 				if t4 != 0 {
 					goto l1
 				}
-				return i32(54633)
+				return i32(54691)
 			}
 		l1:
-			t5 := m._strcspn(v0, i32(74657))
+			t5 := m._strcspn(v0, i32(74715))
 			v0 = v0 + t5
 			t6 := int32(m.memory[uint32(v0)])
 			t7 := v0
@@ -90362,7 +90402,7 @@ func (m *Module) _rlk_server_info_unseen_code(v0, v1 int32) int32 {
 				return i32(27)
 			}
 		l1:
-			t4 := m._strcspn(v0, i32(74657))
+			t4 := m._strcspn(v0, i32(74715))
 			v0 = v0 + t4
 			t5 := int32(m.memory[uint32(v0)])
 			t6 := v0
@@ -90409,18 +90449,18 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 	{
 		t1 := int32(load32(mem, uint32(v0+i32(9276))))
 		if t1 == 0 {
-			m.___assert_fail(i32(63830), i32(51738), i32(314), i32(41088))
+			m.___assert_fail(i32(63888), i32(51796), i32(314), i32(41088))
 			panic("unreachable")
 		}
 		v2 = v0 + i32(7456)
 		t2 := int32(load32(mem, uint32(v2)))
 		if t2 != 0 {
-			m.___assert_fail(i32(55963), i32(51738), i32(315), i32(41088))
+			m.___assert_fail(i32(56021), i32(51796), i32(315), i32(41088))
 			panic("unreachable")
 		}
 		t3 := int32(mem[uint32(v0+i32(7779))])
 		if t3 != 0 {
-			m.___assert_fail(i32(50568), i32(51738), i32(316), i32(41088))
+			m.___assert_fail(i32(50626), i32(51796), i32(316), i32(41088))
 			panic("unreachable")
 		}
 		t4 := int32(load32(mem, uint32(v0)))
@@ -90462,7 +90502,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		t20 := int64(load64(mem, uint64(uint32(v1))+64))
 		store64(mem, uint32(v1), uint64(t20))
 		{
-			t21 := m._rlk_dial(v1, i32(81752), v0+i32(7460), v0+i32(7784))
+			t21 := m._rlk_dial(v1, i32(81816), v0+i32(7460), v0+i32(7784))
 			mem = m.memory
 			v3 = t21
 			if v3 != 0 {
@@ -90489,7 +90529,7 @@ func (m *Module) _rlk_subscriber_open(v0 int32) {
 		return
 	}
 }
-func (m *Module) fn912(v0, v1 int32) {
+func (m *Module) fn920(v0, v1 int32) {
 	var v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -90549,7 +90589,7 @@ func (m *Module) fn912(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn913(v0, v1 int32) {
+func (m *Module) fn921(v0, v1 int32) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(304)
@@ -90612,7 +90652,7 @@ func (m *Module) fn913(v0, v1 int32) {
 l0:
 	m.___stack_pointer = v2 + i32(304)
 }
-func (m *Module) fn914(v0 int32) {
+func (m *Module) fn922(v0 int32) {
 	var v1, v2, v3, v4, v5 int32
 	t0 := m.___stack_pointer
 	v1 = t0 - i32(288)
@@ -90734,7 +90774,7 @@ func (m *Module) fn914(v0 int32) {
 			mem = m.memory
 		}
 	l5:
-		store32(mem, uint64(uint32(v1))+48, uint32(i32(57806)))
+		store32(mem, uint64(uint32(v1))+48, uint32(i32(57864)))
 		store32(mem, uint64(uint32(v1))+52, uint32(v0+i32(296)))
 		t27 := int32(mem[uint64(uint32(v0))+323])
 		if t27 != 0 {
@@ -90844,9 +90884,9 @@ func (m *Module) _on_greeted(v0, v1, v2 int32) {
 					goto l3
 				}
 				t13 := v0 + i32(332)
-				p12 := i32(54564)
+				p12 := i32(54622)
 				if v1 != 0 {
-					p12 = i32(56093)
+					p12 = i32(56151)
 				}
 				v1 = p12
 				if t13 == v1 {
@@ -90905,7 +90945,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						{
 							t6 := int32(load32(mem, uint64(uint32(v1))+28))
 							v0 = t6
-							t7 := m._strncmp(v0, i32(54909), i32(6))
+							t7 := m._strncmp(v0, i32(54967), i32(6))
 							mem = m.memory
 							if t7 != 0 {
 								goto l4
@@ -90914,7 +90954,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 							goto l5
 						}
 					l4:
-						t8 := m._rlk_reply_says(v0, i32(48917))
+						t8 := m._rlk_reply_says(v0, i32(48975))
 						mem = m.memory
 						v0 = t8
 					}
@@ -90951,7 +90991,7 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 						goto l2
 					}
 					t17 := int32(load32(mem, uint64(uint32(v1))+28))
-					t18 := m._memcmp(t17, i32(48005), i32(9))
+					t18 := m._memcmp(t17, i32(0xbbbf), i32(9))
 					mem = m.memory
 					if t18 != 0 {
 						goto l2
@@ -90993,10 +91033,10 @@ func (m *Module) _on_subscribed(v0, v1, v2 int32) {
 			if v4 != 0 {
 				goto l0
 			}
-			if v0+i32(332) == i32(57786) {
+			if v0+i32(332) == i32(57844) {
 				goto l7
 			}
-			store32(mem, uint32(v3), uint32(i32(57786)))
+			store32(mem, uint32(v3), uint32(i32(57844)))
 			m._rlk_node_error_set(v0+i32(328), i32(10), i32(36275), v3)
 			mem = m.memory
 		l7:
@@ -91082,7 +91122,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 					goto l2
 				}
 				t13 := int32(load32(mem, uint64(uint32(v1))+28))
-				t14 := m._memcmp(t13, i32(47547), i32(7))
+				t14 := m._memcmp(t13, i32(47605), i32(7))
 				mem = m.memory
 				if t14 != 0 {
 					goto l2
@@ -91179,65 +91219,65 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		}
 	l7:
 		t34 := int32(int8(mem[uint64(uint32(v1))+1]))
-		t35 := m._memchr(i32(81776), t34, i32(16))
+		t35 := m._memchr(i32(81840), t34, i32(16))
 		mem = m.memory
 		v6 = t35
 		if v6 == 0 {
 			goto l0
 		}
 		t36 := int32(int8(mem[uint64(uint32(v1))+2]))
-		t37 := m._memchr(i32(81776), t36, i32(16))
+		t37 := m._memchr(i32(81840), t36, i32(16))
 		mem = m.memory
 		v8 = t37
 		if v8 == 0 {
 			goto l0
 		}
 		t38 := int32(int8(mem[uint64(uint32(v1))+3]))
-		t39 := m._memchr(i32(81776), t38, i32(16))
+		t39 := m._memchr(i32(81840), t38, i32(16))
 		mem = m.memory
 		v9 = t39
 		if v9 == 0 {
 			goto l0
 		}
 		t40 := int32(int8(mem[uint64(uint32(v1))+4]))
-		t41 := m._memchr(i32(81776), t40, i32(16))
+		t41 := m._memchr(i32(81840), t40, i32(16))
 		mem = m.memory
 		v10 = t41
 		if v10 == 0 {
 			goto l0
 		}
 		t42 := int32(int8(mem[uint64(uint32(v1))+5]))
-		t43 := m._memchr(i32(81776), t42, i32(16))
+		t43 := m._memchr(i32(81840), t42, i32(16))
 		mem = m.memory
 		v11 = t43
 		if v11 == 0 {
 			goto l0
 		}
 		t44 := int32(int8(mem[uint64(uint32(v1))+6]))
-		t45 := m._memchr(i32(81776), t44, i32(16))
+		t45 := m._memchr(i32(81840), t44, i32(16))
 		mem = m.memory
 		v12 = t45
 		if v12 == 0 {
 			goto l0
 		}
 		t46 := int32(int8(mem[uint64(uint32(v1))+7]))
-		t47 := m._memchr(i32(81776), t46, i32(16))
+		t47 := m._memchr(i32(81840), t46, i32(16))
 		mem = m.memory
 		v13 = t47
 		if v13 == 0 {
 			goto l0
 		}
 		t48 := int32(int8(mem[uint64(uint32(v1))+8]))
-		t49 := m._memchr(i32(81776), t48, i32(16))
+		t49 := m._memchr(i32(81840), t48, i32(16))
 		mem = m.memory
 		v14 = t49
 		if v14 == 0 {
 			goto l0
 		}
-		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(81776)+(v12-i32(81776)+(v11-i32(81776)+(v10-i32(81776)+(v9-i32(81776)+(v8-i32(81776)+(v6-i32(81776))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(81776)+v14))
+		store32(mem, uint64(uint32(v3))+20, uint32((v13-i32(81840)+(v12-i32(81840)+(v11-i32(81840)+(v10-i32(81840)+(v9-i32(81840)+(v8-i32(81840)+(v6-i32(81840))<<4)<<4)<<4)<<4)<<4)<<4)<<4-i32(81840)+v14))
 		v6 = v1 + v7
 		t50 := int32(int8(mem[uint32(v6+i32(9))]))
-		t51 := m._memchr(i32(81776), t50, i32(16))
+		t51 := m._memchr(i32(81840), t50, i32(16))
 		mem = m.memory
 		v8 = t51
 		if v8 == 0 {
@@ -91251,7 +91291,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 	l9:
 		{
 			t52 := v3
-			v7 = v7<<4 + (v8 - i32(81776))
+			v7 = v7<<4 + (v8 - i32(81840))
 			store32(mem, uint64(uint32(t52))+24, uint32(v7))
 			if v9 == v6 {
 				goto l8
@@ -91260,7 +91300,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 			v11 = v6 + i32(1)
 			v6 = v11
 			t53 := int32(int8(mem[uint32(v8)]))
-			t54 := m._memchr(i32(81776), t53, i32(16))
+			t54 := m._memchr(i32(81840), t53, i32(16))
 			mem = m.memory
 			v8 = t54
 			if v8 != 0 {
@@ -91285,7 +91325,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				goto l0
 			}
 			t55 := int32(int8(mem[uint64(uint32(v1))+17]))
-			t56 := m._memchr(i32(81776), t55, i32(10))
+			t56 := m._memchr(i32(81840), t55, i32(10))
 			mem = m.memory
 			v5 = t56
 			if v5 == 0 {
@@ -91298,7 +91338,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 		l12:
 			{
 				t57 := v3
-				v4 = v4*i32(10) + (v5 - i32(81776))
+				v4 = v4*i32(10) + (v5 - i32(81840))
 				store32(mem, uint64(uint32(t57))+28, uint32(v4))
 				if v6 == v1 {
 					goto l11
@@ -91307,7 +91347,7 @@ func (m *Module) _on_unasked(v0, v1, v2 int32) {
 				v8 = v1 + i32(1)
 				v1 = v8
 				t58 := int32(int8(mem[uint32(v5)]))
-				t59 := m._memchr(i32(81776), t58, i32(10))
+				t59 := m._memchr(i32(81840), t58, i32(10))
 				mem = m.memory
 				v5 = t59
 				if v5 != 0 {
@@ -91331,7 +91371,7 @@ l0:
 func (m *Module) _rlk_subscriber_init(v0 int32) {
 	store32(m.memory, uint32(v0+i32(292)), uint32(i32(172)))
 }
-func (m *Module) fn919(v0 int32, v1 int64) {
+func (m *Module) fn927(v0 int32, v1 int64) {
 	var v2, v3, v4 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(208)
@@ -91413,7 +91453,7 @@ l0:
 		}
 		mem[uint64(uint32(v0))+200] = byte(i32(1))
 		v2 = i32(3)
-		v1 = i32(65716)
+		v1 = i32(65774)
 	l2:
 		if v3 != 0 {
 			goto l3
@@ -91517,9 +91557,9 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 				v1 = t3
 				store32(mem, uint64(uint32(v2))+36, uint32(v4))
 				t5 := v2
-				p4 := i32(54089)
+				p4 := i32(54147)
 				if v1 != 0 {
-					p4 = i32(54553)
+					p4 = i32(54611)
 				}
 				store32(mem, uint64(uint32(t5))+32, uint32(p4))
 				m._rlk_node_error_set(v0, i32(14), i32(35057), v2+i32(32))
@@ -91528,7 +91568,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			}
 		case 1:
 			store32(mem, uint64(uint32(v2))+64, uint32(v3))
-			m._rlk_node_error_set(v0, i32(15), i32(66089), v2+i32(64))
+			m._rlk_node_error_set(v0, i32(15), i32(66147), v2+i32(64))
 			mem = m.memory
 			goto l5
 		case 5:
@@ -91610,15 +91650,15 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			goto l13
 		l14:
 			v1 = i32(15)
-			v5 = i32(50509)
+			v5 = i32(50567)
 			goto l13
 		l15:
 			v1 = i32(16)
-			v5 = i32(50331)
+			v5 = i32(50389)
 			goto l13
 		l16:
 			v1 = i32(17)
-			v5 = i32(49789)
+			v5 = i32(49847)
 			goto l13
 		l7:
 			v1 = i32(13)
@@ -91630,7 +91670,7 @@ func (m *Module) _rlk_node_error_of_tls(v0, v1 int32) {
 			goto l13
 		l11:
 			v1 = i32(1)
-			v5 = i32(55481)
+			v5 = i32(55539)
 			goto l13
 		l8:
 			v1 = i32(1)
@@ -91708,7 +91748,7 @@ l5:
 				if t4 == 0 {
 					goto l3
 				}
-				t5 := m._strcspn(v1, i32(73974))
+				t5 := m._strcspn(v1, i32(74032))
 				m.memory[uint32(v1+t5)] = byte(i32(0))
 			}
 		l3:
@@ -91774,7 +91814,7 @@ l0:
 			goto l1
 		default:
 			{
-				t4 := m._strncasecmp(v1, i32(64472), i32(8))
+				t4 := m._strncasecmp(v1, i32(64530), i32(8))
 				if t4 != 0 {
 					goto l3
 				}
@@ -91786,7 +91826,7 @@ l0:
 		l3:
 			v3 = i32(0)
 			{
-				t5 := m._strncasecmp(v1, i32(63999), i32(9))
+				t5 := m._strncasecmp(v1, i32(64057), i32(9))
 				if t5 != 0 {
 					goto l5
 				}
@@ -91797,7 +91837,7 @@ l0:
 		l5:
 			v4 = i32(1)
 			{
-				t6 := m._strncasecmp(v1, i32(63939), i32(9))
+				t6 := m._strncasecmp(v1, i32(63997), i32(9))
 				if t6 != 0 {
 					goto l6
 				}
@@ -91806,7 +91846,7 @@ l0:
 			}
 		l6:
 			{
-				t7 := m._strncasecmp(v1, i32(63957), i32(10))
+				t7 := m._strncasecmp(v1, i32(64015), i32(10))
 				if t7 != 0 {
 					goto l7
 				}
@@ -91815,7 +91855,7 @@ l0:
 			}
 		l7:
 			{
-				t8 := m._strncasecmp(v1, i32(63949), i32(7))
+				t8 := m._strncasecmp(v1, i32(64007), i32(7))
 				if t8 != 0 {
 					goto l8
 				}
@@ -91828,7 +91868,7 @@ l0:
 			v4 = i32(0)
 			{
 				{
-					t9 := m._strncasecmp(v1, i32(64712), i32(17))
+					t9 := m._strncasecmp(v1, i32(64770), i32(17))
 					if t9 != 0 {
 						goto l9
 					}
@@ -91837,7 +91877,7 @@ l0:
 				}
 			l9:
 				{
-					t10 := m._strncasecmp(v1, i32(64693), i32(18))
+					t10 := m._strncasecmp(v1, i32(64751), i32(18))
 					if t10 != 0 {
 						goto l11
 					}
@@ -91846,7 +91886,7 @@ l0:
 				}
 			l11:
 				{
-					t11 := m._strncasecmp(v1, i32(64637), i32(16))
+					t11 := m._strncasecmp(v1, i32(64695), i32(16))
 					if t11 != 0 {
 						goto l12
 					}
@@ -91855,7 +91895,7 @@ l0:
 				}
 			l12:
 				{
-					t12 := m._strncasecmp(v1, i32(64518), i32(17))
+					t12 := m._strncasecmp(v1, i32(64576), i32(17))
 					if t12 != 0 {
 						goto l13
 					}
@@ -91864,7 +91904,7 @@ l0:
 				}
 			l13:
 				{
-					t13 := m._strncasecmp(v1, i32(64654), i32(18))
+					t13 := m._strncasecmp(v1, i32(64712), i32(18))
 					if t13 != 0 {
 						goto l14
 					}
@@ -91873,7 +91913,7 @@ l0:
 				}
 			l14:
 				{
-					t14 := m._strncasecmp(v1, i32(64673), i32(19))
+					t14 := m._strncasecmp(v1, i32(64731), i32(19))
 					if t14 != 0 {
 						goto l15
 					}
@@ -91882,7 +91922,7 @@ l0:
 				}
 			l15:
 				{
-					t15 := m._strncasecmp(v1, i32(64481), i32(17))
+					t15 := m._strncasecmp(v1, i32(64539), i32(17))
 					if t15 != 0 {
 						goto l16
 					}
@@ -91890,8 +91930,8 @@ l0:
 					goto l10
 				}
 			l16:
-				v3 = i32(64536)
-				t16 := m._strncasecmp(v1, i32(64499), i32(18))
+				v3 = i32(64594)
+				t16 := m._strncasecmp(v1, i32(64557), i32(18))
 				if t16 != 0 {
 					goto l1
 				}
@@ -91902,11 +91942,11 @@ l0:
 		l4:
 			t17 := v0
 			v5 = v5 * i32(12)
-			t18 := int32(load32(m.memory, uint32(v5+i32(81816))))
+			t18 := int32(load32(m.memory, uint32(v5+i32(81880))))
 			store32(m.memory, uint64(uint32(t17))+1668, uint32(t18))
-			t19 := int32(load32(m.memory, uint32(v5+i32(81812))))
+			t19 := int32(load32(m.memory, uint32(v5+i32(81876))))
 			store32(m.memory, uint32(v0), uint32(t19))
-			t20 := int32(load32(m.memory, uint32(v5+i32(81808))))
+			t20 := int32(load32(m.memory, uint32(v5+i32(81872))))
 			t21 := m._strlen(t20)
 			t22 := v2
 			v5 = v1 + t21
@@ -91921,7 +91961,7 @@ l0:
 					goto l18
 				}
 			l17:
-				t24 := m._strcspn(v5, i32(73988))
+				t24 := m._strcspn(v5, i32(74046))
 				v4 = t24
 				{
 					{
@@ -91938,7 +91978,7 @@ l0:
 						}
 					}
 				l19:
-					v3 = i32(59599)
+					v3 = i32(59657)
 					t27 := m._strchr(v5+v4, i32(64))
 					if t27 != 0 {
 						goto l1
@@ -92023,9 +92063,9 @@ l22:
 				goto l28
 			}
 			v3 = v0 + i32(264)
-			t40 := m._strspn(v3, i32(64728))
+			t40 := m._strspn(v3, i32(64786))
 			v1 = v3 + t40
-			t41 := m._strcspn(v1, i32(64728))
+			t41 := m._strcspn(v1, i32(64786))
 			v6 = t41
 			t42 := m._strchr(v1, i32(58))
 			v5 = t42
@@ -92074,7 +92114,7 @@ l22:
 					if t48 == i32(47) {
 						goto l31
 					}
-					t49 := m._strcspn(v1, i32(74286))
+					t49 := m._strcspn(v1, i32(74344))
 					if uint32(v1+t49) >= uint32(v5) {
 						goto l30
 					}
@@ -92113,12 +92153,12 @@ l22:
 			}
 		l32:
 			v7 = v1 - v3
-			v4 = i32(65801)
+			v4 = i32(65859)
 			if v5 != 0 {
 				goto l35
 			}
 		l34:
-			v4 = i32(74866)
+			v4 = i32(74924)
 			v5 = i32(0)
 		l35:
 			store32(m.memory, uint64(uint32(v2))+8, uint32(v4))
@@ -92134,7 +92174,7 @@ l22:
 		l38:
 			{
 				v3 = v0 + v1
-				t55 := m._strncasecmp(v3+i32(1396), i32(81964), i32(9))
+				t55 := m._strncasecmp(v3+i32(1396), i32(82028), i32(9))
 				if t55 != 0 {
 					v1 = v1 + i32(1)
 					v5 = i32(0)
@@ -92145,7 +92185,7 @@ l22:
 					goto l27
 				}
 				v5 = i32(0)
-				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(65801), i32(0))
+				_ = m._snprintf(v3+i32(1405), i32(263)-v1, i32(65859), i32(0))
 				goto l27
 			}
 		}
@@ -92172,8 +92212,8 @@ l27:
 func (m *Module) _is_list(v0 int32) int32 {
 	var v1 int32
 	{
-		t0 := m._strcspn(v0, i32(59101))
-		t1 := m._strpbrk(v0+t0, i32(74852))
+		t0 := m._strcspn(v0, i32(59159))
+		t1 := m._strpbrk(v0+t0, i32(74910))
 		v0 = t1
 		if v0 == 0 {
 			goto l0
@@ -92182,59 +92222,59 @@ func (m *Module) _is_list(v0 int32) int32 {
 		{
 			v1 = i32(1)
 			v0 = v0 + i32(1)
-			t2 := m._strncasecmp(v0, i32(64472), i32(8))
+			t2 := m._strncasecmp(v0, i32(64530), i32(8))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v0, i32(63999), i32(9))
+			t3 := m._strncasecmp(v0, i32(64057), i32(9))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v0, i32(63939), i32(9))
+			t4 := m._strncasecmp(v0, i32(63997), i32(9))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v0, i32(63957), i32(10))
+			t5 := m._strncasecmp(v0, i32(64015), i32(10))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v0, i32(63949), i32(7))
+			t6 := m._strncasecmp(v0, i32(64007), i32(7))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v0, i32(64712), i32(17))
+			t7 := m._strncasecmp(v0, i32(64770), i32(17))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v0, i32(64693), i32(18))
+			t8 := m._strncasecmp(v0, i32(64751), i32(18))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v0, i32(64637), i32(16))
+			t9 := m._strncasecmp(v0, i32(64695), i32(16))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v0, i32(64518), i32(17))
+			t10 := m._strncasecmp(v0, i32(64576), i32(17))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v0, i32(64654), i32(18))
+			t11 := m._strncasecmp(v0, i32(64712), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strncasecmp(v0, i32(64673), i32(19))
+			t12 := m._strncasecmp(v0, i32(64731), i32(19))
 			if t12 == 0 {
 				goto l1
 			}
-			t13 := m._strncasecmp(v0, i32(64481), i32(17))
+			t13 := m._strncasecmp(v0, i32(64539), i32(17))
 			if t13 == 0 {
 				goto l1
 			}
-			t14 := m._strncasecmp(v0, i32(64499), i32(18))
+			t14 := m._strncasecmp(v0, i32(64557), i32(18))
 			if t14 == 0 {
 				goto l1
 			}
-			t15 := m._strpbrk(v0, i32(74852))
+			t15 := m._strpbrk(v0, i32(74910))
 			v0 = t15
 			if v0 != 0 {
 				goto l2
@@ -92302,7 +92342,7 @@ l1:
 			goto l2
 		}
 		v5 = i32(38922)
-		t9 := m._strncmp(v3, i32(58963), i32(4))
+		t9 := m._strncmp(v3, i32(59021), i32(4))
 		mem = m.memory
 		if t9 != 0 {
 			goto l2
@@ -92328,30 +92368,30 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 	v2 = t0 - i32(32)
 	m.___stack_pointer = v2
 	store32(m.memory, uint64(uint32(v2))+16, uint32(v1))
-	t1 := m._strcspn(v1, i32(73988))
+	t1 := m._strcspn(v1, i32(74046))
 	store32(m.memory, uint64(uint32(v2))+20, uint32(t1))
 	t2 := int64(load64(m.memory, uint64(uint32(v2))+16))
 	store64(m.memory, uint64(uint32(v2))+8, uint64(t2))
 	t3 := m._rlk_url_parse_authority(v0, v2+i32(8))
 	v3 = t3
-	t4 := m._strpbrk(v1, i32(73989))
+	t4 := m._strpbrk(v1, i32(74047))
 	v4 = t4
 	{
 		{
-			t5 := m._strcspn(v1, i32(58981))
+			t5 := m._strcspn(v1, i32(59039))
 			t6 := int32(load32(m.memory, uint64(uint32(v2))+20))
 			v5 = t6
 			if uint32(t5) >= uint32(v5) {
 				goto l0
 			}
-			t7 := m._strcspn(v1, i32(58977))
+			t7 := m._strcspn(v1, i32(59035))
 			if uint32(t7) < uint32(v5) {
 				goto l0
 			}
 			t8 := int32(load32(m.memory, uint32(v0)))
-			p9 := i32(64472)
+			p9 := i32(64530)
 			if t8 == i32(1) {
-				p9 = i32(63999)
+				p9 = i32(64057)
 			}
 			t10 := m._rlk_advice_for_hosts(p9)
 			v3 = t10
@@ -92365,38 +92405,38 @@ func (m *Module) _parse_tcp(v0, v1 int32) int32 {
 			if v4 == 0 {
 				goto l2
 			}
-			v3 = i32(57665)
+			v3 = i32(57723)
 			t11 := int32(m.memory[uint32(v4)])
 			if t11 == i32(35) {
 				goto l1
 			}
-			v3 = i32(50642)
-			t12 := m._strstr(v4, i32(58662))
+			v3 = i32(50700)
+			t12 := m._strstr(v4, i32(58720))
 			if t12 != 0 {
 				goto l1
 			}
-			t13 := m._strstr(v4, i32(58671))
+			t13 := m._strstr(v4, i32(58729))
 			if t13 != 0 {
 				goto l1
 			}
-			v3 = i32(54436)
-			t14 := m._strstr(v4, i32(58963))
+			v3 = i32(54494)
+			t14 := m._strstr(v4, i32(59021))
 			if t14 != 0 {
 				goto l1
 			}
-			t15 := m._strstr(v4, i32(58968))
+			t15 := m._strstr(v4, i32(59026))
 			if t15 != 0 {
 				goto l1
 			}
-			v3 = i32(52550)
-			t16 := m._strstr(v4, i32(58918))
+			v3 = i32(52608)
+			t16 := m._strstr(v4, i32(58976))
 			if t16 != 0 {
 				goto l1
 			}
-			t17 := m._strstr(v4, i32(58929))
+			t17 := m._strstr(v4, i32(58987))
 			p18 := i32(0x6fff)
 			if t17 != 0 {
-				p18 = i32(52550)
+				p18 = i32(52608)
 			}
 			v3 = p18
 			goto l1
@@ -92513,12 +92553,12 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		if t0 == 0 {
 			goto l0
 		}
-		t1 := m._strcmp(v0, i32(59885))
+		t1 := m._strcmp(v0, i32(59943))
 		if t1 == 0 {
 			goto l0
 		}
 		{
-			t2 := m._strncmp(v0, i32(65667), i32(4))
+			t2 := m._strncmp(v0, i32(65725), i32(4))
 			if t2 == 0 {
 				goto l1
 			}
@@ -92526,7 +92566,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strspn(v0, i32(59174))
+			t3 := m._strspn(v0, i32(59232))
 			v2 = t3
 			if uint32(v2+i32(-4)) >= uint32(i32(-3)) {
 				goto l2
@@ -92550,7 +92590,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l3
 			}
 			v1 = i32(0)
-			t5 := m._strncmp(v0, i32(59349), i32(3))
+			t5 := m._strncmp(v0, i32(59407), i32(3))
 			if t5 > i32(0) {
 				goto l0
 			}
@@ -92567,7 +92607,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l5:
 		{
 			v2 = v0 + i32(1)
-			t7 := m._strspn(v2, i32(59174))
+			t7 := m._strspn(v2, i32(59232))
 			v0 = t7
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l6
@@ -92591,7 +92631,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l7
 			}
 			v1 = i32(0)
-			t9 := m._strncmp(v2, i32(59349), i32(3))
+			t9 := m._strncmp(v2, i32(59407), i32(3))
 			if t9 > i32(0) {
 				goto l0
 			}
@@ -92608,7 +92648,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l9:
 		{
 			v2 = v0 + i32(1)
-			t11 := m._strspn(v2, i32(59174))
+			t11 := m._strspn(v2, i32(59232))
 			v0 = t11
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l10
@@ -92632,7 +92672,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l11
 			}
 			v1 = i32(0)
-			t13 := m._strncmp(v2, i32(59349), i32(3))
+			t13 := m._strncmp(v2, i32(59407), i32(3))
 			if t13 > i32(0) {
 				goto l0
 			}
@@ -92649,7 +92689,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 	l13:
 		{
 			v2 = v0 + i32(1)
-			t15 := m._strspn(v2, i32(59174))
+			t15 := m._strspn(v2, i32(59232))
 			v0 = t15
 			if uint32(v0+i32(-4)) >= uint32(i32(-3)) {
 				goto l14
@@ -92670,7 +92710,7 @@ func (m *Module) _rlk_host_is_local(v0 int32) int32 {
 				goto l15
 			}
 			v1 = i32(0)
-			t17 := m._strncmp(v2, i32(59349), i32(3))
+			t17 := m._strncmp(v2, i32(59407), i32(3))
 			if t17 > i32(0) {
 				goto l0
 			}
@@ -92959,7 +92999,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 						v8 = v6 + i32(1)
 						goto l3
 					}
-					v7 = i32(73743)
+					v7 = i32(73801)
 					goto l2
 				}
 			}
@@ -92993,13 +93033,13 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		if t12 == 0 {
 			goto l2
 		}
-		v7 = i32(52719)
-		t13 := m._strpbrk(v6, i32(58973))
+		v7 = i32(52777)
+		t13 := m._strpbrk(v6, i32(59031))
 		mem = m.memory
 		if t13 != 0 {
 			goto l2
 		}
-		t14 := m._strspn(v6, i32(65642))
+		t14 := m._strspn(v6, i32(65700))
 		mem = m.memory
 		t15 := int32(mem[uint32(v0+t14+i32(4))])
 		v9 = t15
@@ -93018,7 +93058,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 			}
 		}
 	l5:
-		v7 = i32(59197)
+		v7 = i32(59255)
 		t17 := m._rlk_idna(v6, v2+i32(16), i32(256))
 		mem = m.memory
 		if t17 == 0 {
@@ -93069,7 +93109,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		v7 = i32(0)
 		goto l2
 	l9:
-		v7 = i32(73765)
+		v7 = i32(73823)
 		t25 := int32(mem[uint32(v8)])
 		if t25 != i32(58) {
 			goto l2
@@ -93082,7 +93122,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 		t27 := v1
 		v5 = v8 + i32(1)
 		store32(mem, uint32(t27), uint32(v5))
-		v7 = i32(65931)
+		v7 = i32(65989)
 		if v6 == 0 {
 			goto l2
 		}
@@ -93105,7 +93145,7 @@ func (m *Module) _rlk_url_parse_authority(v0, v1 int32) int32 {
 				goto l10
 			}
 		}
-		p30 := i32(65931)
+		p30 := i32(65989)
 		if v4 != 0 {
 			p30 = i32(0)
 		}
@@ -93123,7 +93163,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	mem := m.memory
 	t1 := int32(load32(mem, uint32(v1)))
 	v3 = t1
-	t2 := m._strcspn(v3, i32(73988))
+	t2 := m._strcspn(v3, i32(74046))
 	mem = m.memory
 	v4 = t2
 	{
@@ -93150,7 +93190,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		v4 = t4
 		store32(mem, uint64(uint32(v2))+28, uint32(v6))
 		store32(mem, uint64(uint32(v2))+24, uint32(v3))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+81976))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+82040))
 		store64(mem, uint64(uint32(v2))+16, uint64(t5))
 		if v4 == 0 {
 			goto l3
@@ -93161,7 +93201,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 	l3:
 		t6 := int64(load64(mem, uint64(uint32(v2))+24))
 		store64(mem, uint64(uint32(v2))+8, uint64(t6))
-		v4 = i32(66610)
+		v4 = i32(66668)
 		{
 			t7 := v2 + i32(8)
 			v3 = v0 + i32(372)
@@ -93172,7 +93212,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 			}
 			t9 := int64(load64(mem, uint64(uint32(v2))+16))
 			store64(mem, uint32(v2), uint64(t9))
-			v4 = i32(66661)
+			v4 = i32(66719)
 			t10 := v2
 			v1 = v0 + i32(884)
 			t11 := m._rlk_url_decode(t10, v1, i32(512))
@@ -93185,7 +93225,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 				if t12 != 0 {
 					goto l5
 				}
-				v4 = i32(65873)
+				v4 = i32(65931)
 				if v6 != 0 {
 					goto l4
 				}
@@ -93200,7 +93240,7 @@ func (m *Module) _rlk_url_take_userinfo(v0, v1 int32) int32 {
 		}
 	l4:
 		t15 := v4
-		p14 := i32(73786)
+		p14 := i32(73844)
 		if v5 != 0 {
 			p14 = v4
 		}
@@ -93315,7 +93355,7 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			if uint32(v11) > uint32(i32(5)) {
 				goto l3
 			}
-			t4 := int32(load32(mem, uint32(v11<<2+i32(81984))))
+			t4 := int32(load32(mem, uint32(v11<<2+i32(82048))))
 			v10 = t4
 		}
 	l3:
@@ -93325,9 +93365,9 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 		mem[uint32(v8)] = byte(v9 + i32(1))
 		store64(mem, uint32(v0+v1<<9+v9<<3+i32(10368)), uint64(v2))
 		store32(mem, uint64(uint32(v6))+12, uint32(v5))
-		t5 := int64(load64(mem, uint64(uint32(i32(0)))+74571))
+		t5 := int64(load64(mem, uint64(uint32(i32(0)))+74629))
 		store64(mem, uint64(uint32(v6))+16, uint64(t5))
-		t6 := int32(load16(mem, uint64(uint32(i32(0)))+74579))
+		t6 := int32(load16(mem, uint64(uint32(i32(0)))+74637))
 		store16(mem, uint64(uint32(v6))+24, uint16(t6))
 		v8 = v6 + i32(16) | i32(9)
 		_ = m._vsnprintf(v8, i32(1025), v4, v5)
@@ -93343,13 +93383,13 @@ func (m *Module) _rlk_warn(v0, v1 int32, v2 int64, v3, v4, v5 int32) {
 			v11 = t9
 			store32(mem, uint64(uint32(v6))+8, uint32(v8))
 			t11 := v6
-			p10 := i32(74866)
+			p10 := i32(74924)
 			if v11 != 0 {
-				p10 = i32(74448)
+				p10 = i32(74506)
 			}
 			store32(mem, uint64(uint32(t11))+4, uint32(p10))
 			t13 := v6
-			p12 := i32(74866)
+			p12 := i32(74924)
 			if v11 != 0 {
 				p12 = v10 + i32(4)
 			}
@@ -93552,7 +93592,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 		{
 			{
 				v4 = v0 + i32(10712)
-				t2 := m._strncmp(v4, i32(65720), i32(8))
+				t2 := m._strncmp(v4, i32(65778), i32(8))
 				mem = m.memory
 				if t2 != 0 {
 					goto l1
@@ -93561,7 +93601,7 @@ func (m *Module) _rlk_warn_of_server(v0 int32) {
 				goto l2
 			}
 		l1:
-			t3 := m._strncmp(v4, i32(65738), i32(9))
+			t3 := m._strncmp(v4, i32(65796), i32(9))
 			mem = m.memory
 			var p4 int32
 			if t3 == 0 {
@@ -93769,12 +93809,12 @@ l3:
 		store32(mem, uint64(uint32(v1))+4, uint32(v4))
 		store32(mem, uint32(v1), uint32(v7))
 		t46 := v1
-		p45 := i32(49818)
+		p45 := i32(49876)
 		if v8 == i32(27) {
 			p45 = i32(39180)
 		}
 		store32(mem, uint64(uint32(t46))+12, uint32(p45))
-		m._rlk_warn(v10, i32(2), v9, v7, i32(46689), v1)
+		m._rlk_warn(v10, i32(2), v9, v7, i32(46747), v1)
 	}
 l11:
 	m.___stack_pointer = v1 + i32(112)
@@ -93811,15 +93851,15 @@ func (m *Module) _rlk_warn_of_type(v0, v1, v2, v3 int32) {
 			goto l0
 		}
 		v6 = i32(43111)
-		v7 = i32(66236)
+		v7 = i32(66294)
 		goto l1
 	l0:
 		t6 := m._strlen(v3)
 		mem = m.memory
 		m._rlk_server_text(v0, v4+i32(16), i32(64), v3, t6)
 		mem = m.memory
-		v6 = i32(74368)
-		v7 = i32(74866)
+		v6 = i32(74426)
+		v7 = i32(74924)
 	}
 l1:
 	t7 := int32(load32(mem, uint32(v0)))
@@ -94065,7 +94105,7 @@ l1:
 	t9 := int64(load32(mem, uint32(v0+i32(10344))))
 	v8 = t9
 	store32(mem, uint32(v2), uint32(v1))
-	m._rlk_warn(v0, i32(5), v4+v8, i32(74866), i32(36116), v2)
+	m._rlk_warn(v0, i32(5), v4+v8, i32(74924), i32(36116), v2)
 	m.___stack_pointer = v2 + i32(16)
 }
 func (m *Module) _rlk_append(v0, v1, v2, v3 int32) int32 {
@@ -94363,13 +94403,13 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						if t25&p26 != 0 {
 							goto l20
 						}
-						return i32(82016)
+						return i32(82080)
 					}
 					v3 = i32(-176)
 				l18:
 					v12 = i32(0)
 					{
-						t17 := int32(load32(mem, uint32(v3+i32(82288))))
+						t17 := int32(load32(mem, uint32(v3+i32(82352))))
 						v9 = t17
 						t18 := m._strlen(v9)
 						mem = m.memory
@@ -94399,7 +94439,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 						t21 := m._memcmp(v9, v18, v4)
 						mem = m.memory
 						if t21 == 0 {
-							t22 := int64(load64(mem, uint32(v3+i32(82296))))
+							t22 := int64(load64(mem, uint32(v3+i32(82360))))
 							t23 := v16
 							v13 = t22
 							var p24 int32
@@ -94409,7 +94449,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 							if t23&p24 != 0 {
 								goto l19
 							}
-							return i32(82016)
+							return i32(82080)
 						}
 					}
 				l16:
@@ -94417,7 +94457,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					if v3 != 0 {
 						goto l18
 					}
-					return i32(82016)
+					return i32(82080)
 				}
 			l19:
 				v12 = v18 + v14
@@ -94426,7 +94466,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 					goto l21
 				}
 			l20:
-				v3 = i32(82016)
+				v3 = i32(82080)
 				if v7 != v0 {
 					goto l0
 				}
@@ -94463,7 +94503,7 @@ func (m *Module) _rlk_duration(v0 int32, v1 int64, v2 int32) int32 {
 				goto l23
 			}
 		}
-		v3 = i32(82080)
+		v3 = i32(82144)
 		if v8 == 0 {
 			goto l0
 		}
@@ -94687,11 +94727,11 @@ func (m *Module) _find_url_colon(v0 int32) int32 {
 		}
 	l1:
 		{
-			t6 := m._strstr(v2, i32(63926))
+			t6 := m._strstr(v2, i32(63984))
 			if t6 != 0 {
 				goto l3
 			}
-			t7 := m._strstr(v2, i32(52404))
+			t7 := m._strstr(v2, i32(0xccee))
 			if t7 != 0 {
 				goto l3
 			}
@@ -94725,13 +94765,13 @@ func (m *Module) _rlk_path_shown(v0, v1 int32) int32 {
 l1:
 	t2 := m._escape(v0, i32(488), v1, v3)
 	t4 := v0
-	p3 := i32(74866)
+	p3 := i32(74924)
 	if uint32(t2) < uint32(v3) {
-		p3 = i32(65716)
+		p3 = i32(65774)
 	}
 	p5 := p3
 	if v2 != 0 {
-		p5 = i32(82288)
+		p5 = i32(82352)
 	}
 	t6 := m._strcat(t4, p5)
 	return t6
@@ -94762,7 +94802,7 @@ l0:
 			if v4 == 0 {
 				goto l1
 			}
-			t4 := int32(load32(m.memory, uint32(v5+i32(91032))))
+			t4 := int32(load32(m.memory, uint32(v5+i32(91096))))
 			if t4 == i32(27) {
 				goto l0
 			}
@@ -94837,11 +94877,11 @@ func (m *Module) _rlk_file_normalize(v0, v1 int32) int32 {
 			}
 		l2:
 			v3 = v3 << 4
-			t6 := int32(load32(mem, uint32(v3+i32(82332))))
+			t6 := int32(load32(mem, uint32(v3+i32(82396))))
 			v4 = t6
-			t7 := int32(mem[uint32(v3+i32(82328))])
+			t7 := int32(mem[uint32(v3+i32(82392))])
 			v5 = t7
-			t8 := int32(load32(mem, uint32(v3+i32(82324))))
+			t8 := int32(load32(mem, uint32(v3+i32(82388))))
 			v6 = t8
 			goto l9
 		}
@@ -95043,7 +95083,7 @@ l36:
 					p44 = i32(1)
 				}
 				v7 = p44
-				t45 := int32(mem[uint32(v7+i32(82410))])
+				t45 := int32(mem[uint32(v7+i32(82474))])
 				t46 := v16
 				v3 = v7 * i32(6)
 				mem[uint32(t43)] = byte(t45 | i32_shr_u(t46, v3)&i32(63))
@@ -95115,7 +95155,7 @@ l36:
 			t50 := v9
 			t51 := v7
 			v3 = v5 * i32(6)
-			t52 := int32(mem[uint32(v5+i32(82410))])
+			t52 := int32(mem[uint32(v5+i32(82474))])
 			mem[uint32(t50)] = byte(i32_shr_u(t51, v3)&i32(63) | t52)
 			v15 = v5 + i32(-1)
 			v9 = v9 + i32(1)
@@ -95224,7 +95264,7 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
 		{
-			t0 := m._strspn(v0, i32(52409))
+			t0 := m._strspn(v0, i32(52467))
 			if t0 != 0 {
 				goto l0
 			}
@@ -95232,13 +95272,13 @@ func (m *Module) _rlk_group_scheme(v0 int32) int32 {
 			goto l1
 		}
 	l0:
-		t1 := m._strspn(v0, i32(52165))
+		t1 := m._strspn(v0, i32(52223))
 		v1 = t1
 	}
 l1:
 	{
 		v2 = v0 + v1
-		t2 := m._strncmp(v2, i32(64726), i32(3))
+		t2 := m._strncmp(v2, i32(64784), i32(3))
 		if t2 == 0 {
 			if v1 != 0 {
 				goto l4
@@ -95246,7 +95286,7 @@ l1:
 			return i32(0)
 		}
 		v3 = i32(0)
-		t3 := m._strncmp(v2, i32(63920), i32(5))
+		t3 := m._strncmp(v2, i32(63978), i32(5))
 		if t3 != 0 {
 			goto l3
 		}
@@ -95303,9 +95343,9 @@ func (m *Module) _rlk_group_url_is_open(v0 int32) int32 {
 		t0 := m._rlk_group_scheme(v0)
 		v1 = t0
 		if v1 != 0 {
-			t1 := m._strpbrk(v0+v1+i32(3), i32(58653))
+			t1 := m._strpbrk(v0+v1+i32(3), i32(58711))
 			if t1 != 0 {
-				t2 := m._strstr(v0, i32(51950))
+				t2 := m._strstr(v0, i32(52008))
 				var p3 int32
 				if t2 != i32(0) {
 					p3 = 1
@@ -95328,7 +95368,7 @@ func (m *Module) _rlk_password_parameter(v0 int32) int32 {
 		}
 	l2:
 		{
-			t1 := m._strncasecmp(v0, i32(82414), i32(9))
+			t1 := m._strncasecmp(v0, i32(82478), i32(9))
 			if t1 == 0 {
 				goto l1
 			}
@@ -95365,9 +95405,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 						goto l2
 					}
 					t3 := m._wants_tls(v0)
-					p4 := i32(57386)
+					p4 := i32(57444)
 					if t3 != 0 {
-						p4 = i32(56849)
+						p4 = i32(56907)
 					}
 					return p4
 				}
@@ -95380,9 +95420,9 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 			}
 		l2:
 			t5 := m._wants_tls(v0)
-			p6 := i32(53386)
+			p6 := i32(53444)
 			if t5 != 0 {
-				p6 = i32(53130)
+				p6 = i32(53188)
 			}
 			return p6
 		}
@@ -95392,13 +95432,13 @@ func (m *Module) _rlk_advice_for_scheme(v0 int32) int32 {
 func (m *Module) _wants_tls(v0 int32) int32 {
 	var v1, v2, v3 int32
 	{
-		t0 := m._strstr(v0, i32(64726))
+		t0 := m._strstr(v0, i32(64784))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
 		}
 		{
-			t1 := m._strcspn(v0, i32(59101))
+			t1 := m._strcspn(v0, i32(59159))
 			v2 = t1
 			if v2 == 0 {
 				goto l1
@@ -95429,7 +95469,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l1:
 		{
-			t3 := m._strcspn(v0, i32(59101))
+			t3 := m._strcspn(v0, i32(59159))
 			v2 = t3
 			if v2 == 0 {
 				goto l6
@@ -95460,7 +95500,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l6:
 		{
-			t5 := m._strcspn(v0, i32(59101))
+			t5 := m._strcspn(v0, i32(59159))
 			v2 = t5
 			if v2 == 0 {
 				goto l10
@@ -95468,7 +95508,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			v3 = v0
 		l12:
 			{
-				t6 := m._strncasecmp(v3, i32(59015), i32(10))
+				t6 := m._strncasecmp(v3, i32(59073), i32(10))
 				if t6 == 0 {
 					goto l11
 				}
@@ -95491,7 +95531,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 		}
 	l10:
 		{
-			t7 := m._strcspn(v0, i32(59101))
+			t7 := m._strcspn(v0, i32(59159))
 			v2 = t7
 			if v2 == 0 {
 				goto l14
@@ -95521,7 +95561,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 			}
 		}
 	l14:
-		t9 := m._strcspn(v0, i32(59101))
+		t9 := m._strcspn(v0, i32(59159))
 		v2 = t9
 		if v2 == 0 {
 			goto l0
@@ -95548,7 +95588,7 @@ func (m *Module) _wants_tls(v0 int32) int32 {
 	}
 l0:
 	{
-		t11 := m._strpbrk(v0, i32(58979))
+		t11 := m._strpbrk(v0, i32(59037))
 		v3 = t11
 		if v3 == 0 {
 			goto l20
@@ -95565,7 +95605,7 @@ l0:
 			if t13 == 0 {
 				goto l5
 			}
-			t14 := m._strpbrk(v3, i32(58979))
+			t14 := m._strpbrk(v3, i32(59037))
 			v3 = t14
 			if v3 != 0 {
 				goto l21
@@ -95581,7 +95621,7 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	var v1, v2, v3 int32
 	v1 = i32(0)
 	{
-		t0 := m._strpbrk(v0, i32(58979))
+		t0 := m._strpbrk(v0, i32(59037))
 		v2 = t0
 		if v2 == 0 {
 			goto l0
@@ -95590,51 +95630,51 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l2:
 		{
 			v3 = v3 + i32(1)
-			t1 := m._strncasecmp(v3, i32(58731), i32(7))
+			t1 := m._strncasecmp(v3, i32(58789), i32(7))
 			if t1 == 0 {
 				goto l1
 			}
-			t2 := m._strncasecmp(v3, i32(58786), i32(12))
+			t2 := m._strncasecmp(v3, i32(58844), i32(12))
 			if t2 == 0 {
 				goto l1
 			}
-			t3 := m._strncasecmp(v3, i32(58847), i32(11))
+			t3 := m._strncasecmp(v3, i32(58905), i32(11))
 			if t3 == 0 {
 				goto l1
 			}
-			t4 := m._strncasecmp(v3, i32(58686), i32(11))
+			t4 := m._strncasecmp(v3, i32(58744), i32(11))
 			if t4 == 0 {
 				goto l1
 			}
-			t5 := m._strncasecmp(v3, i32(58945), i32(17))
+			t5 := m._strncasecmp(v3, i32(59003), i32(17))
 			if t5 == 0 {
 				goto l1
 			}
-			t6 := m._strncasecmp(v3, i32(58872), i32(20))
+			t6 := m._strncasecmp(v3, i32(58930), i32(20))
 			if t6 == 0 {
 				goto l1
 			}
-			t7 := m._strncasecmp(v3, i32(58859), i32(12))
+			t7 := m._strncasecmp(v3, i32(58917), i32(12))
 			if t7 == 0 {
 				goto l1
 			}
-			t8 := m._strncasecmp(v3, i32(58799), i32(13))
+			t8 := m._strncasecmp(v3, i32(58857), i32(13))
 			if t8 == 0 {
 				goto l1
 			}
-			t9 := m._strncasecmp(v3, i32(58751), i32(15))
+			t9 := m._strncasecmp(v3, i32(58809), i32(15))
 			if t9 == 0 {
 				goto l1
 			}
-			t10 := m._strncasecmp(v3, i32(58767), i32(18))
+			t10 := m._strncasecmp(v3, i32(58825), i32(18))
 			if t10 == 0 {
 				goto l1
 			}
-			t11 := m._strncasecmp(v3, i32(58899), i32(18))
+			t11 := m._strncasecmp(v3, i32(58957), i32(18))
 			if t11 == 0 {
 				goto l1
 			}
-			t12 := m._strpbrk(v3, i32(58979))
+			t12 := m._strpbrk(v3, i32(59037))
 			v3 = t12
 			if v3 != 0 {
 				goto l2
@@ -95643,27 +95683,27 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 	l4:
 		{
 			v3 = v2 + i32(1)
-			t13 := m._strncasecmp(v3, i32(58745), i32(5))
+			t13 := m._strncasecmp(v3, i32(58803), i32(5))
 			if t13 == 0 {
 				goto l3
 			}
-			t14 := m._strncasecmp(v3, i32(58893), i32(5))
+			t14 := m._strncasecmp(v3, i32(58951), i32(5))
 			if t14 == 0 {
 				goto l3
 			}
-			t15 := m._strncasecmp(v3, i32(58722), i32(8))
+			t15 := m._strncasecmp(v3, i32(58780), i32(8))
 			if t15 == 0 {
 				goto l3
 			}
-			t16 := m._strncasecmp(v3, i32(58716), i32(14))
+			t16 := m._strncasecmp(v3, i32(58774), i32(14))
 			if t16 == 0 {
 				goto l3
 			}
-			t17 := m._strncasecmp(v3, i32(58698), i32(7))
+			t17 := m._strncasecmp(v3, i32(58756), i32(7))
 			if t17 == 0 {
 				goto l3
 			}
-			t18 := m._strpbrk(v3, i32(58979))
+			t18 := m._strpbrk(v3, i32(59037))
 			v2 = t18
 			if v2 != 0 {
 				goto l4
@@ -95672,9 +95712,9 @@ func (m *Module) _rlk_advice_for_parameter(v0 int32) int32 {
 		}
 	l3:
 		t19 := m._wants_tls(v0)
-		p20 := i32(53332)
+		p20 := i32(53390)
 		if t19 != 0 {
-			p20 = i32(53075)
+			p20 = i32(53133)
 		}
 		v1 = p20
 	}
@@ -95682,17 +95722,17 @@ l0:
 	return v1
 l1:
 	t21 := m._wants_tls(v0)
-	p22 := i32(57322)
+	p22 := i32(57380)
 	if t21 != 0 {
-		p22 = i32(0xddd0)
+		p22 = i32(56842)
 	}
 	return p22
 }
 func (m *Module) _rlk_advice_for_hosts(v0 int32) int32 {
 	t0 := m._wants_tls(v0)
-	p1 := i32(53186)
+	p1 := i32(53244)
 	if t0 != 0 {
-		p1 = i32(52926)
+		p1 = i32(52984)
 	}
 	return p1
 }
@@ -95791,7 +95831,7 @@ func (m *Module) _rlk_idna(v0, v1, v2 int32) int32 {
 				if uint32(v1) > uint32(i32(1114111)) {
 					goto l1
 				}
-				t11 := int32(load32(mem, uint32(v2<<2+i32(82432))))
+				t11 := int32(load32(mem, uint32(v2<<2+i32(82496))))
 				if uint32(v1) < uint32(t11) {
 					goto l1
 				}
@@ -96213,7 +96253,7 @@ l18:
 						l27:
 							store32(mem, uint32(v0), uint32(v8+i32(1)))
 							t58 := int32(uint32(v6) % uint32(v5))
-							t59 := int32(mem[uint32(t58+v4+i32(59123))])
+							t59 := int32(mem[uint32(t58+v4+i32(59181))])
 							mem[uint32(v8)] = byte(t59)
 						}
 					l28:
@@ -96261,7 +96301,7 @@ l18:
 					}
 				l30:
 					store32(mem, uint32(v0), uint32(v7+i32(1)))
-					t68 := int32(mem[uint32(v6+i32(59123))])
+					t68 := int32(mem[uint32(v6+i32(59181))])
 					mem[uint32(v7)] = byte(t68)
 				}
 			l31:
@@ -96330,7 +96370,7 @@ func (m *Module) _rlk_next_step(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(64)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82448))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(82512))))
 		v1 = t0
 	}
 l0:
@@ -96348,9 +96388,9 @@ func (m *Module) _rlk_next_step_for_missing(v0, v1, v2, v3, v4 int32) {
 			goto l0
 		}
 		t2 := v5
-		p1 := i32(74866)
+		p1 := i32(74924)
 		if v3 != 0 {
-			p1 = i32(74448)
+			p1 = i32(74506)
 		}
 		store32(mem, uint64(uint32(t2))+36, uint32(p1))
 		store32(mem, uint64(uint32(v5))+32, uint32(v2-v3))
@@ -96368,13 +96408,13 @@ l0:
 		t5 := v5
 		p4 := v4
 		if v1 != 0 {
-			p4 = i32(74866)
+			p4 = i32(74924)
 		}
 		store32(mem, uint64(uint32(t5))+28, uint32(p4))
 		t7 := v5
-		p6 := i32(74487)
+		p6 := i32(74545)
 		if v1 != 0 {
-			p6 = i32(46263)
+			p6 = i32(46321)
 		}
 		store32(mem, uint64(uint32(t7))+24, uint32(p6))
 		store32(mem, uint64(uint32(v5))+16, uint32(v3))
@@ -96407,15 +96447,15 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			}
 			store32(m.memory, uint64(uint32(v3))+36, uint32(v2))
 			store32(m.memory, uint64(uint32(v3))+32, uint32(v4))
-			_ = m._snprintf(v0, v1, i32(65794), v3+i32(32))
+			_ = m._snprintf(v0, v1, i32(65852), v3+i32(32))
 			v2 = i32(1)
 			goto l1
 		}
 	l0:
-		t3 := m._strspn(v2, i32(52409))
+		t3 := m._strspn(v2, i32(52467))
 		t4 := v2
 		v4 = t3
-		t5 := m._strncmp(v2+v4, i32(64726), i32(3))
+		t5 := m._strncmp(v2+v4, i32(64784), i32(3))
 		p6 := v4 + i32(3)
 		if t5 != 0 {
 			p6 = i32(0)
@@ -96429,14 +96469,14 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			p8 = v6 + i32(1)
 		}
 		v4 = p8
-		t9 := m._strspn(v4, i32(52034))
+		t9 := m._strspn(v4, i32(52092))
 		v7 = t9
 		{
 			t10 := int32(m.memory[uint32(v4)])
 			if t10 != i32(91) {
 				goto l2
 			}
-			t11 := m._strspn(v4+i32(1), i32(59160))
+			t11 := m._strspn(v4+i32(1), i32(59218))
 			v7 = t11 + i32(1)
 			t12 := int32(m.memory[uint32(v4+v7)])
 			t13 := v7
@@ -96454,7 +96494,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 				goto l3
 			}
 			v8 = v8 + i32(1)
-			t16 := m._strspn(v8, i32(59174))
+			t16 := m._strspn(v8, i32(59232))
 			v9 = t16
 			if uint32(v9+i32(-1)) > uint32(i32(4)) {
 				goto l3
@@ -96490,7 +96530,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 			{
 				{
 					{
-						t20 := m._strcspn(v2, i32(65756))
+						t20 := m._strcspn(v2, i32(65814))
 						t21 := m._strchr(v2+t20, i32(61))
 						v8 = t21
 						if v8 == 0 {
@@ -96506,7 +96546,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					v9 = i32(0)
 					v10 = i32(0)
 					v8 = v4 + v7
-					t22 := m._strstr(v8, i32(61810))
+					t22 := m._strstr(v8, i32(61868))
 					if t22 != 0 {
 						goto l7
 					}
@@ -96535,7 +96575,7 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 						goto l7
 					}
 				l10:
-					t25 := m._strcmp(v8, i32(59101))
+					t25 := m._strcmp(v8, i32(59159))
 					if t25 == 0 {
 						goto l11
 					}
@@ -96544,36 +96584,36 @@ func (m *Module) _rlk_hide_password(v0, v1, v2 int32) int32 {
 					}
 					v9 = i32(1)
 					if v11 == i32(47) {
-						p27 := i32(74866)
+						p27 := i32(74924)
 						if v6 != 0 {
-							p27 = i32(58580)
+							p27 = i32(58638)
 						}
 						v6 = p27
 						v9 = i32(1)
-						t28 := m._strspn(v8+i32(1), i32(59174))
+						t28 := m._strspn(v8+i32(1), i32(59232))
 						t29 := int32(m.memory[uint32(t28+v8+i32(1))])
 						if t29 == 0 {
 							goto l14
 						}
 						v10 = v7
-						v8 = i32(65801)
+						v8 = i32(65859)
 						goto l13
 					}
 					v10 = v7
 				}
 			l7:
-				p26 := i32(74866)
+				p26 := i32(74924)
 				if v6 != 0 {
-					p26 = i32(58580)
+					p26 = i32(58638)
 				}
 				v6 = p26
-				v8 = i32(65801)
+				v8 = i32(65859)
 				goto l13
 			}
 		l11:
-			p30 := i32(74866)
+			p30 := i32(74924)
 			if v6 != 0 {
-				p30 = i32(58580)
+				p30 = i32(58638)
 			}
 			v6 = p30
 		}
@@ -96678,19 +96718,19 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 		}
 	l2:
 		{
-			t8 := m._strspn(v3, i32(74864))
+			t8 := m._strspn(v3, i32(74922))
 			t9 := int32(m.memory[uint32(v3+t8)])
 			if t9 == i32(35) {
 				goto l3
 			}
 			{
-				t10 := m._strspn(v3, i32(74864))
+				t10 := m._strspn(v3, i32(74922))
 				v11 = v3 + t10
-				t11 := m._strncmp(v11, i32(51946), i32(3))
+				t11 := m._strncmp(v11, i32(52004), i32(3))
 				if t11 != 0 {
 					goto l4
 				}
-				t12 := m._strspn(v11+i32(3), i32(51970))
+				t12 := m._strspn(v11+i32(3), i32(52028))
 				t13 := int32(m.memory[uint32(t12+v11+i32(3))])
 				if t13 == 0 {
 					goto l3
@@ -96701,7 +96741,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 				{
 					{
 						{
-							t14 := m._behind_name(v3, i32(54238))
+							t14 := m._behind_name(v3, i32(54296))
 							v11 = t14
 							if v11 != 0 {
 								goto l5
@@ -96726,10 +96766,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						goto l8
 					}
 				l6:
-					t17 := m._strspn(v3, i32(65751))
+					t17 := m._strspn(v3, i32(65809))
 					v11 = v3 + t17
 					{
-						t18 := m._strncmp(v11, i32(74298), i32(7))
+						t18 := m._strncmp(v11, i32(74356), i32(7))
 						t20 := v11
 						p19 := i32(7)
 						if t18 != 0 {
@@ -96738,7 +96778,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						v11 = t20 + p19
 						t21 := int32(m.memory[uint32(v11)])
 						if t21 != i32(34) {
-							t23 := m._strspn(v11, i32(51970))
+							t23 := m._strspn(v11, i32(52028))
 							v12 = t23
 							if v12 != 0 {
 								t24 := int32(m.memory[uint32(v11+v12)])
@@ -96752,10 +96792,10 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 							goto l8
 						}
 						v11 = v11 + i32(1)
-						t22 := m._strspn(v11, i32(51970))
+						t22 := m._strspn(v11, i32(52028))
 						v12 = t22
 						if v12 != 0 {
-							t25 := m._strncmp(v11+v12, i32(59100), i32(2))
+							t25 := m._strncmp(v11+v12, i32(59158), i32(2))
 							if t25 == 0 {
 								goto l12
 							}
@@ -96771,7 +96811,7 @@ func (m *Module) _add_text(v0, v1, v2, v3 int32) int32 {
 						if t26 == 0 {
 							goto l13
 						}
-						v3 = i32(64322)
+						v3 = i32(64380)
 						goto l7
 					}
 				l13:
@@ -96814,7 +96854,7 @@ l1:
 }
 func (m *Module) _behind_name(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	t0 := m._strstr(v0, i32(64726))
+	t0 := m._strstr(v0, i32(64784))
 	v2 = t0
 	{
 		t1 := m._strstr(v0, v1)
@@ -96854,7 +96894,7 @@ func (m *Module) _behind_name(v0, v1 int32) int32 {
 		l3:
 			t6 := m._strlen(v1)
 			v3 = v3 + t6
-			t7 := m._strspn(v3, i32(73880))
+			t7 := m._strspn(v3, i32(73938))
 			v5 = t7
 			if v4 == 0 {
 				goto l4
@@ -96912,7 +96952,7 @@ func (m *Module) _complain(v0, v1, v2 int32) int32 {
 		}
 	l0:
 		store32(mem, uint32(v3), uint32(v0))
-		t3 := m._snprintf(v5, i32(256), i32(74451), v3)
+		t3 := m._snprintf(v5, i32(256), i32(74509), v3)
 		mem = m.memory
 		v0 = t3
 	}
@@ -96947,13 +96987,13 @@ l31:
 		{
 			t2 := int32(load32(mem, uint64(uint32(v2))+40))
 			v6 = t2
-			t3 := m._strspn(v6, i32(51970))
+			t3 := m._strspn(v6, i32(52028))
 			mem = m.memory
 			v5 = t3
 			if v5 == 0 {
 				goto l2
 			}
-			t4 := m._strncmp(v6+v5, i32(59100), i32(2))
+			t4 := m._strncmp(v6+v5, i32(59158), i32(2))
 			mem = m.memory
 			if t4 != 0 {
 				goto l2
@@ -97137,7 +97177,7 @@ l31:
 												if t50 != 0 {
 													goto l20
 												}
-												t51 := m._complain(v0, i32(64322), i32(0))
+												t51 := m._complain(v0, i32(64380), i32(0))
 												mem = m.memory
 												v5 = t51
 												goto l21
@@ -97156,7 +97196,7 @@ l31:
 										goto l23
 									l20:
 										{
-											t53 := m._strstr(v10, i32(64726))
+											t53 := m._strstr(v10, i32(64784))
 											mem = m.memory
 											if t53 != 0 {
 												goto l24
@@ -97169,13 +97209,13 @@ l31:
 													t56 := m._rlk_hide_password(v2+i32(48), i32(160), v10)
 													mem = m.memory
 													if t56 == 0 {
-														t58 := m._complain(v0, i32(52892), i32(0))
+														t58 := m._complain(v0, i32(52950), i32(0))
 														mem = m.memory
 														v5 = t58
 														goto l21
 													}
 													store32(mem, uint32(v2), uint32(v2+i32(48)))
-													t57 := m._complain(v0, i32(52846), v2)
+													t57 := m._complain(v0, i32(52904), v2)
 													mem = m.memory
 													v5 = t57
 													goto l21
@@ -97193,7 +97233,7 @@ l31:
 										if t59 != 0 {
 											goto l27
 										}
-										t60 := m._strstr(v10, i32(64726))
+										t60 := m._strstr(v10, i32(64784))
 										mem = m.memory
 										v5 = t60 + i32(3)
 										t61 := m._strrchr(v5, i32(64))
@@ -97205,7 +97245,7 @@ l31:
 										}
 										v5 = p62
 										{
-											t63 := m._strcspn(v5, i32(63916))
+											t63 := m._strcspn(v5, i32(63974))
 											mem = m.memory
 											t64 := int32(mem[uint32(v5+t63)])
 											v5 = t64
@@ -97244,7 +97284,7 @@ l31:
 									store32(mem, uint32(v9+i32(132)), uint32(t70))
 									v9 = i32(0)
 									{
-										t71 := m._strspn(v6+v4, i32(74864))
+										t71 := m._strspn(v6+v4, i32(74922))
 										mem = m.memory
 										t72 := int32(mem[uint32(v6+(t71+v4))])
 										if t72 != i32(44) {
@@ -97271,7 +97311,7 @@ l31:
 					}
 				}
 				if v9 == 0 {
-					t74 := m._complain(v0, i32(73150), i32(0))
+					t74 := m._complain(v0, i32(73208), i32(0))
 					mem = m.memory
 					v5 = t74
 					goto l1
@@ -97287,7 +97327,7 @@ l31:
 						if uint32(v8) >= uint32(v9) {
 							goto l12
 						}
-						t36 := m._complain(v0, i32(54252), i32(0))
+						t36 := m._complain(v0, i32(54310), i32(0))
 						mem = m.memory
 						v5 = t36
 						goto l1
@@ -97366,7 +97406,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			goto l0
 		}
 		v3 = v3 + i32(-1)
-		v4 = i32(64322)
+		v4 = i32(64380)
 		{
 			t2 := int32(mem[uint64(uint32(v0))+273])
 			if t2 != 0 {
@@ -97378,7 +97418,7 @@ func (m *Module) _rlk_node_list_end(v0 int32) int32 {
 			if t4 != 0 {
 				goto l0
 			}
-			v4 = i32(73150)
+			v4 = i32(73208)
 		}
 	l1:
 		t5 := int32(load32(mem, uint32(v0+v3<<2+i32(132))))
@@ -97480,11 +97520,11 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 				goto l5
 			}
 			store32(mem, uint64(uint32(v4))+48, uint32(v7))
-			_ = m._snprintf(v4+i32(80), i32(32), i32(74451), v4+i32(48))
+			_ = m._snprintf(v4+i32(80), i32(32), i32(74509), v4+i32(48))
 			mem = m.memory
 		}
 	l5:
-		p16 := i32(74866)
+		p16 := i32(74924)
 		if v6 != 0 {
 			p16 = v6
 		}
@@ -97519,9 +97559,9 @@ func (m *Module) _rlk_node_list_explain(v0, v1, v2, v3 int32) {
 		store32(mem, uint64(uint32(v4))+28, uint32(t23))
 		store32(mem, uint32(v4+i32(32)), uint32(v4+i32(112)))
 		t25 := v4
-		p24 := i32(74866)
+		p24 := i32(74924)
 		if v8 != 0 {
-			p24 = i32(74640)
+			p24 = i32(74698)
 		}
 		store32(mem, uint64(uint32(t25))+20, uint32(p24))
 		store32(mem, uint64(uint32(v4))+24, uint32(v4+i32(80)))
@@ -97657,7 +97697,7 @@ func (m *Module) _rlk_quote_at(v0 int32) int32 {
 				goto l0
 			}
 			v2 = i32(1)
-			t1 := m._memchr(i32(58656), v1, i32(6))
+			t1 := m._memchr(i32(58714), v1, i32(6))
 			if t1 != 0 {
 				goto l1
 			}
@@ -97691,7 +97731,7 @@ l1:
 func (m *Module) _rlk_starts_url(v0 int32) int32 {
 	var v1, v2 int32
 	v1 = i32(1)
-	t0 := m._strspn(v0, i32(52409))
+	t0 := m._strspn(v0, i32(52467))
 	v2 = t0
 	{
 		t1 := m._rlk_group_scheme(v0)
@@ -97704,11 +97744,11 @@ func (m *Module) _rlk_starts_url(v0 int32) int32 {
 		return i32(0)
 	l1:
 		v0 = v0 + v2
-		t2 := m._strncmp(v0, i32(64726), i32(3))
+		t2 := m._strncmp(v0, i32(64784), i32(3))
 		if t2 == 0 {
 			goto l0
 		}
-		t3 := m._strncmp(v0, i32(63920), i32(5))
+		t3 := m._strncmp(v0, i32(63978), i32(5))
 		var p4 int32
 		if t3 == 0 {
 			p4 = 1
@@ -97755,7 +97795,7 @@ l33:
 				goto l2
 			}
 			{
-				t6 := m._memchr(i32(52396), v2<<24>>24, i32(5))
+				t6 := m._memchr(i32(52454), v2<<24>>24, i32(5))
 				mem = m.memory
 				if t6 == 0 {
 					goto l3
@@ -97793,7 +97833,7 @@ l33:
 					}
 				}
 			l4:
-				t14 := m._strspn(v2, i32(52409))
+				t14 := m._strspn(v2, i32(52467))
 				mem = m.memory
 				v7 = t14
 				t15 := m._rlk_group_scheme(v2)
@@ -97805,12 +97845,12 @@ l33:
 					goto l3
 				}
 				v2 = v2 + v7
-				t16 := m._strncmp(v2, i32(64726), i32(3))
+				t16 := m._strncmp(v2, i32(64784), i32(3))
 				mem = m.memory
 				if t16 == 0 {
 					goto l2
 				}
-				t17 := m._strncmp(v2, i32(63920), i32(5))
+				t17 := m._strncmp(v2, i32(63978), i32(5))
 				mem = m.memory
 				if t17 == 0 {
 					goto l2
@@ -97852,7 +97892,7 @@ l33:
 				goto l8
 			}
 			v9 = i32(-1)
-			t23 := m._memchr(i32(58656), v8<<24>>24, i32(6))
+			t23 := m._memchr(i32(58714), v8<<24>>24, i32(6))
 			mem = m.memory
 			if t23 != 0 {
 				goto l9
@@ -97871,7 +97911,7 @@ l33:
 					if v7 == 0 {
 						goto l11
 					}
-					t25 := m._memchr(i32(58656), v7, i32(6))
+					t25 := m._memchr(i32(58714), v7, i32(6))
 					mem = m.memory
 					if t25 != 0 {
 						goto l12
@@ -97901,7 +97941,7 @@ l33:
 				if v6 == 0 {
 					goto l13
 				}
-				t29 := m._memchr(i32(58656), v6, i32(6))
+				t29 := m._memchr(i32(58714), v6, i32(6))
 				mem = m.memory
 				if t29 != 0 {
 					goto l10
@@ -98160,11 +98200,11 @@ l33:
 		if v5 != 0 {
 			t81 := int32(load32(mem, uint32(v0)))
 			v2 = t81
-			t82 := m._strspn(v2, i32(59174))
+			t82 := m._strspn(v2, i32(59232))
 			mem = m.memory
 			v6 = t82
 			{
-				t83 := m._strspn(v2, i32(64730))
+				t83 := m._strspn(v2, i32(64788))
 				mem = m.memory
 				if uint32(t83) >= uint32(v5) {
 					goto l30
@@ -98236,7 +98276,7 @@ l4:
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := m._memchr(i32(58656), v4, i32(6))
+				t4 := m._memchr(i32(58714), v4, i32(6))
 				if t4 != 0 {
 					goto l2
 				}
@@ -98307,7 +98347,7 @@ l0:
 			goto l2
 		}
 		v1 = v1 + i32(1)
-		t3 := m._strspn(v1, i32(59185))
+		t3 := m._strspn(v1, i32(59243))
 		v4 = v1 + t3
 		v1 = v4
 		{
@@ -98354,11 +98394,11 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 	store64(mem, uint32(v5), uint64(i64(0)))
 	t1 := v1
 	v6 = v0 * i32(60)
-	t2 := int32(load32(mem, uint32(v6+i32(82732))))
+	t2 := int32(load32(mem, uint32(v6+i32(82796))))
 	v7 = t1 + t2
 	{
 		{
-			t3 := int32(load32(mem, uint32(v6+i32(82728))))
+			t3 := int32(load32(mem, uint32(v6+i32(82792))))
 			v1 = t3
 			if uint32(v1+i32(-5)) > uint32(i32(2)) {
 				goto l0
@@ -98377,7 +98417,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t9 != 0 {
 							goto l11
 						}
-						v1 = i32(84304)
+						v1 = i32(84368)
 						v8 = i64(0)
 						goto l12
 					}
@@ -98389,7 +98429,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t10 != 0 {
 							goto l13
 						}
-						v1 = i32(84308)
+						v1 = i32(84372)
 						goto l12
 					}
 				l13:
@@ -98399,7 +98439,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t11 != 0 {
 							goto l14
 						}
-						v1 = i32(84312)
+						v1 = i32(84376)
 						v8 = i64(0)
 						goto l12
 					}
@@ -98410,7 +98450,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t12 != 0 {
 							goto l15
 						}
-						v1 = i32(84316)
+						v1 = i32(84380)
 						goto l12
 					}
 				l15:
@@ -98420,7 +98460,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t13 != 0 {
 							goto l16
 						}
-						v1 = i32(84320)
+						v1 = i32(84384)
 						v8 = i64(0)
 						goto l12
 					}
@@ -98431,23 +98471,23 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						if t14 != 0 {
 							goto l17
 						}
-						v1 = i32(84324)
+						v1 = i32(84388)
 						goto l12
 					}
 				l17:
 					{
-						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(63914), v2)
+						t15 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(63972), v2)
 						mem = m.memory
 						if t15 != 0 {
 							goto l18
 						}
-						v1 = i32(84328)
+						v1 = i32(84392)
 						v8 = i64(0)
 						goto l12
 					}
 				l18:
 					{
-						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(61690), v2)
+						t16 := m.t0[uint(v4)].(func(int32, int32) int32)(i32(61748), v2)
 						mem = m.memory
 						if t16 == 0 {
 							goto l19
@@ -98457,7 +98497,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						goto l20
 					}
 				l19:
-					v1 = i32(84332)
+					v1 = i32(84396)
 				l12:
 					t17 := int32(load32(mem, uint32(v1)))
 					v6 = t17
@@ -98486,7 +98526,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					if v1 != v2 {
 						t22 := int32(mem[uint32(v1)])
 						v2 = t22
-						p23 := i32(47201)
+						p23 := i32(47259)
 						if v2 != 0 {
 							p23 = i32(39631)
 						}
@@ -98500,7 +98540,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 						t24 := int64(load64(mem, uint32(v5)))
 						p25 := i32(0)
 						if uint64(t24) > uint64(i64(0xffffffff)) {
-							p25 = i32(47201)
+							p25 = i32(47259)
 						}
 						v1 = p25
 						goto l7
@@ -98520,17 +98560,17 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 				if !(t27 == 0) {
 					goto l7
 				}
-				v1 = i32(63657)
+				v1 = i32(63715)
 				goto l22
 			}
 		}
 		{
 			v1 = v0 * i32(60)
-			t4 := int32(load32(mem, uint32(v1+i32(82756))))
+			t4 := int32(load32(mem, uint32(v1+i32(82820))))
 			t5 := m.t0[uint(v4)].(func(int32, int32) int32)(t4, v2)
 			mem = m.memory
 			if t5 != 0 {
-				v1 = v1 + i32(82760)
+				v1 = v1 + i32(82824)
 				v8 = i64(0)
 			l6:
 				{
@@ -98538,7 +98578,7 @@ func (m *Module) _rlk_option_parse(v0, v1, v2, v3, v4 int32) int32 {
 					v6 = t6
 					if v6 == 0 {
 						store64(mem, uint32(v5), uint64(i64(-1)))
-						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82772))))
+						t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82836))))
 						v1 = t8
 						goto l7
 					}
@@ -98599,7 +98639,7 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		if i32_shr_u(i32(7644063), v0)&i32(1) != 0 {
 			goto l0
 		}
-		p1 := i32(74866)
+		p1 := i32(74924)
 		if v0&i32(-2) == i32(6) {
 			p1 = i32(31985)
 		}
@@ -98609,9 +98649,9 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 		}
 		v6 = p2
 		v7 = v0 * i32(60)
-		v8 = v7 + i32(82740)
+		v8 = v7 + i32(82804)
 		v5 = i32(1)
-		t3 := int32(load32(mem, uint32(v7+i32(82732))))
+		t3 := int32(load32(mem, uint32(v7+i32(82796))))
 		t4 := int32(load32(mem, uint32(v1+t3)))
 		v7 = t4
 		{
@@ -98621,11 +98661,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 				}
 				t5 := v1
 				v9 = v0 * i32(60)
-				t6 := int32(load32(mem, uint32(v9+i32(82752))))
+				t6 := int32(load32(mem, uint32(v9+i32(82816))))
 				t7 := int32(load32(mem, uint32(t5+t6)))
 				v0 = t7
 				{
-					t8 := int32(load32(mem, uint32(v9+i32(82744))))
+					t8 := int32(load32(mem, uint32(v9+i32(82808))))
 					if uint32(v7) < uint32(t8) {
 						goto l2
 					}
@@ -98648,11 +98688,11 @@ func (m *Module) _rlk_option_check(v0, v1, v2, v3 int32) int32 {
 			{
 				t11 := v7
 				v0 = v0 * i32(60)
-				t12 := int32(load32(mem, uint32(v0+i32(82744))))
+				t12 := int32(load32(mem, uint32(v0+i32(82808))))
 				if uint32(t11) < uint32(t12) {
 					goto l4
 				}
-				t13 := int32(load32(mem, uint32(v0+i32(82748))))
+				t13 := int32(load32(mem, uint32(v0+i32(82812))))
 				if uint32(v7) <= uint32(t13) {
 					goto l0
 				}
@@ -98689,11 +98729,11 @@ func (m *Module) _rlk_option_text(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v0 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v0+i32(82728))))
+		t0 := int32(load32(mem, uint32(v0+i32(82792))))
 		if uint32(t0+i32(-5)) > uint32(i32(2)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v0+i32(82732))))
+		t1 := int32(load32(mem, uint32(v0+i32(82796))))
 		t2 := int32(load32(mem, uint32(v1+t1)))
 		v2 = t2
 	}
@@ -98705,9 +98745,9 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v3+i32(82728))))
+		t0 := int32(load32(mem, uint32(v3+i32(82792))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v3+i32(82732))))
+			t2 := int32(load32(mem, uint32(v3+i32(82796))))
 			t3 := v1
 			v3 = t2
 			t4 := int32(load32(mem, uint32(t3+v3)))
@@ -98728,12 +98768,12 @@ func (m *Module) _rlk_option_equals(v0, v1, v2 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v3+i32(82732))))
+		t1 := int32(load32(mem, uint32(v3+i32(82796))))
 		v3 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82736))))
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82800))))
 	t9 := m._memcmp(v1+v3, v2+v3, t8)
 	var p10 int32
 	if t9 == 0 {
@@ -98746,9 +98786,9 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 * i32(60)
-		t0 := int32(load32(mem, uint32(v2+i32(82728))))
+		t0 := int32(load32(mem, uint32(v2+i32(82792))))
 		if uint32(t0+i32(-5)) < uint32(i32(3)) {
-			t2 := int32(load32(mem, uint32(v2+i32(82732))))
+			t2 := int32(load32(mem, uint32(v2+i32(82796))))
 			t3 := v1
 			v2 = t2
 			t4 := int32(load32(mem, uint32(t3+v2)))
@@ -98756,7 +98796,7 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			if v3 == 0 {
 				goto l1
 			}
-			t5 := int32(load32(mem, uint32(v2+i32(84160))))
+			t5 := int32(load32(mem, uint32(v2+i32(84224))))
 			v4 = t5
 			if v4 == 0 {
 				goto l1
@@ -98769,13 +98809,13 @@ func (m *Module) _rlk_option_is_default(v0, v1 int32) int32 {
 			}
 			return p7
 		}
-		t1 := int32(load32(mem, uint32(v2+i32(82732))))
+		t1 := int32(load32(mem, uint32(v2+i32(82796))))
 		v2 = t1
 		goto l1
 	}
 l1:
-	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82736))))
-	t9 := m._memcmp(v1+v2, v2+i32(84160), t8)
+	t8 := int32(load32(mem, uint32(v0*i32(60)+i32(82800))))
+	t9 := m._memcmp(v1+v2, v2+i32(84224), t8)
 	var p10 int32
 	if t9 == 0 {
 		p10 = 1
@@ -98787,9 +98827,9 @@ func (m *Module) _rlk_option_copy(v0, v1, v2 int32) {
 	t0 := v1
 	v0 = v0 * i32(60)
 	mem := m.memory
-	t1 := int32(load32(mem, uint32(v0+i32(82732))))
+	t1 := int32(load32(mem, uint32(v0+i32(82796))))
 	v3 = t1
-	t2 := int32(load32(mem, uint32(v0+i32(82736))))
+	t2 := int32(load32(mem, uint32(v0+i32(82800))))
 	memory_copy(mem, uint32(t0+v3), uint32(v2+v3), uint32(t2))
 }
 func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
@@ -98805,7 +98845,7 @@ func (m *Module) _rlk_reason_about(v0, v1 int32) int32 {
 			goto l0
 		}
 		v1 = v0 + v3
-		t4 := m._strncmp(v1, i32(74640), i32(2))
+		t4 := m._strncmp(v1, i32(74698), i32(2))
 		p5 := v1 + i32(2)
 		if t4 != 0 {
 			p5 = i32(0)
@@ -98817,7 +98857,7 @@ l0:
 }
 func (m *Module) _rlk_option_of_message(v0, v1 int32) int32 {
 	var v2, v3, v4, v5 int32
-	v2 = i32(82720)
+	v2 = i32(82784)
 	v3 = i32(0)
 l1:
 	{
@@ -98833,7 +98873,7 @@ l1:
 				goto l0
 			}
 			v4 = v0 + v5
-			t5 := m._strncmp(v4, i32(74640), i32(2))
+			t5 := m._strncmp(v4, i32(74698), i32(2))
 			if t5 != 0 {
 				goto l0
 			}
@@ -98888,7 +98928,7 @@ func (m *Module) _rlk_percent_write(v0, v1, v2, v3 int32) int32 {
 				goto l3
 			l2:
 				store32(mem, uint32(v4), uint32(v5&i32(255)))
-				t3 := m._sprintf(v0, i32(52511), v4)
+				t3 := m._sprintf(v0, i32(52569), v4)
 				mem = m.memory
 				v0 = v0 + t3
 			}
@@ -98941,13 +98981,13 @@ l3:
 		if v6 == 0 {
 			goto l1
 		}
-		t2 := m._memchr(i32(84352), v6, i32(17))
+		t2 := m._memchr(i32(84416), v6, i32(17))
 		mem = m.memory
 		v7 = t2
 		if v7 == 0 {
 			goto l1
 		}
-		if v7-i32(84352) < i32(0) {
+		if v7-i32(84416) < i32(0) {
 			goto l1
 		}
 		t3 := int32(int8(mem[uint64(uint32(v0))+2]))
@@ -98955,23 +98995,23 @@ l3:
 		if v7 == 0 {
 			goto l1
 		}
-		t4 := m._memchr(i32(84352), v7, i32(17))
+		t4 := m._memchr(i32(84416), v7, i32(17))
 		mem = m.memory
 		v7 = t4
 		if v7 == 0 {
 			goto l1
 		}
-		v7 = v7 - i32(84352)
+		v7 = v7 - i32(84416)
 		if v7 < i32(0) {
 			goto l1
 		}
-		t5 := m._memchr(i32(84352), v6, i32(17))
+		t5 := m._memchr(i32(84416), v6, i32(17))
 		mem = m.memory
 		t6 := v2 + v5
 		v4 = t5
 		p7 := i32(240)
 		if v4 != 0 {
-			p7 = (v4 - i32(84352)) << 4
+			p7 = (v4 - i32(84416)) << 4
 		}
 		mem[uint32(t6)] = byte(p7 + v7)
 		v0 = v0 + i32(3)
@@ -99001,7 +99041,7 @@ func (m *Module) _redlock_strerror(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84484))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84548))))
 		v1 = t0
 	}
 l0:
@@ -99015,7 +99055,7 @@ func (m *Module) _redlock_status_name(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(16)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84416))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84480))))
 		v1 = t0
 	}
 l0:
@@ -99028,7 +99068,7 @@ func (m *Module) _redlock_vote_name(v0 int32) int32 {
 		if uint32(v0) > uint32(i32(7)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84384))))
+		t0 := int32(load32(m.memory, uint32(v0<<2+i32(84448))))
 		v1 = t0
 	}
 l0:
@@ -99063,7 +99103,7 @@ func (m *Module) _rlk_error_of_status(v0, v1 int32) int32 {
 		if uint32(v4) > uint32(i32(16)) {
 			goto l0
 		}
-		t1 := int32(load32(mem, uint32(v4<<2+i32(84484))))
+		t1 := int32(load32(mem, uint32(v4<<2+i32(84548))))
 		v3 = t1
 	}
 l0:
@@ -99081,14 +99121,14 @@ func (m *Module) Xrelease(v0 int32) {
 	m._free(v0)
 }
 func (m *Module) XerrorText() int32 {
-	return i32(88212)
+	return i32(88276)
 }
 func (m *Module) XstatusName(v0 int32) int32 {
 	t0 := m._redlock_status_name(v0)
 	return t0
 }
 func (m *Module) XerrorStatus() int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88208))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88272))
 	return t0
 }
 func (m *Module) Xopen(v0, v1 int32) int32 {
@@ -99097,24 +99137,24 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 	v2 = t0 - i32(272)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(mem[uint64(uint32(i32(90288)))+137])
+	t1 := int32(mem[uint64(uint32(i32(90352)))+137])
 	p2 := i32(0)
 	if t1 != 0 {
 		p2 = i32(175)
 	}
-	store32(mem, uint64(uint32(i32(90288)))+64, uint32(p2))
-	t3 := int32(mem[uint64(uint32(i32(90288)))+138])
+	store32(mem, uint64(uint32(i32(90352)))+64, uint32(p2))
+	t3 := int32(mem[uint64(uint32(i32(90352)))+138])
 	p4 := i32(0)
 	if t3 != 0 {
 		p4 = i32(176)
 	}
-	store32(mem, uint64(uint32(i32(90288)))+112, uint32(p4))
-	t5 := int32(mem[uint64(uint32(i32(90288)))+136])
+	store32(mem, uint64(uint32(i32(90352)))+112, uint32(p4))
+	t5 := int32(mem[uint64(uint32(i32(90352)))+136])
 	p6 := i32(0)
 	if t5 != 0 {
 		p6 = i32(177)
 	}
-	store32(mem, uint64(uint32(i32(90288)))+92, uint32(p6))
+	store32(mem, uint64(uint32(i32(90352)))+92, uint32(p6))
 	memory_zero(mem, uint32(v2), uint32(i32(264)))
 	{
 		{
@@ -99123,15 +99163,15 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t7 := _rlk_loop()
 			mem = m.memory
-			t8 := int32(mem[uint64(uint32(i32(90288)))+139])
-			t9 := m._rlk_client_new(i32(89236), t7, i32(0), i32(0), i32(90288), t8, i32(88208))
+			t8 := int32(mem[uint64(uint32(i32(90352)))+139])
+			t9 := m._rlk_client_new(i32(89300), t7, i32(0), i32(0), i32(90352), t8, i32(88272))
 			mem = m.memory
 			v0 = t9
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t10 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			store32(mem, uint32(t10+i32(67496)), uint32(i32(178)))
 			goto l1
 		}
@@ -99162,20 +99202,20 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 			}
 			t13 := _rlk_loop()
 			mem = m.memory
-			t14 := int32(mem[uint64(uint32(i32(90288)))+139])
-			t15 := m._rlk_client_new(i32(89236), t13, v2, v3+i32(1), i32(90288), t14, i32(88208))
+			t14 := int32(mem[uint64(uint32(i32(90352)))+139])
+			t15 := m._rlk_client_new(i32(89300), t13, v2, v3+i32(1), i32(90352), t14, i32(88272))
 			mem = m.memory
 			v0 = t15
 			if v0 != 0 {
 				goto l1
 			}
 			v0 = i32(0)
-			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t16 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			store32(mem, uint32(t16+i32(67496)), uint32(i32(178)))
 			goto l1
 		}
 	l2:
-		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88208))
+		t17 := m._redlock_nodes_parse(v2+i32(268), v0, i32(88272))
 		mem = m.memory
 		v0 = t17
 		if v0 != 0 {
@@ -99190,14 +99230,14 @@ func (m *Module) Xopen(v0, v1 int32) int32 {
 		{
 			t21 := _rlk_loop()
 			mem = m.memory
-			t22 := int32(mem[uint64(uint32(i32(90288)))+139])
-			t23 := m._rlk_client_new(i32(89236), t21, v0, v1, i32(90288), t22, i32(88208))
+			t22 := int32(mem[uint64(uint32(i32(90352)))+139])
+			t23 := m._rlk_client_new(i32(89300), t21, v0, v1, i32(90352), t22, i32(88272))
 			mem = m.memory
 			v0 = t23
 			if v0 != 0 {
 				goto l4
 			}
-			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t24 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			store32(mem, uint32(t24+i32(67496)), uint32(i32(178)))
 		}
 	l4:
@@ -99248,11 +99288,11 @@ func (m *Module) _on_warning(v0, v1 int32) {
 }
 func (m *Module) Xwarning() int32 {
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 	t1 := int32(mem[uint32(t0+i32(67508))])
 	p2 := i32(0)
 	if t1 != 0 {
-		p2 = i32(88212)
+		p2 = i32(88276)
 	}
 	return p2
 }
@@ -99261,7 +99301,7 @@ func (m *Module) XisReady() int32 {
 	v0 = i32(0)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 		v1 = t0
 		if v1 == 0 {
 			goto l0
@@ -99278,19 +99318,19 @@ l0:
 }
 func (m *Module) Xclose() {
 	m._rlk_leases_revoke_adoptions()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 	_ = m._redlock_client_close(t0, i32(179), i32(0))
 }
-func (m *Module) fn1015(v0, v1, v2, v3 int32) {
+func (m *Module) fn1023(v0, v1, v2, v3 int32) {
 	m._host_notify(i32(0), i32(6), v1, i32(0), i32(0))
 }
 func (m *Module) Xdrain(v0 int32) int32 {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 	t1 := m._redlock_client_drain(t0, i32(180), v0)
-	t2 := m._rlk_error_of_status(i32(88208), t1)
+	t2 := m._rlk_error_of_status(i32(88272), t1)
 	return t2
 }
-func (m *Module) fn1017(v0, v1, v2, v3 int32) {
+func (m *Module) fn1025(v0, v1, v2, v3 int32) {
 	m._rlk_notify(v3, i32(8), v1, i32(0))
 }
 func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
@@ -99306,8 +99346,8 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 			}
 			m._rlk_environment_forget()
 			mem = m.memory
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
-			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88208))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t2 := m._redlock_client_set_nodes(t1, i32(0), i32(0), i32(181), v2, i32(88272))
 			mem = m.memory
 			v0 = t2
 			goto l1
@@ -99338,25 +99378,25 @@ func (m *Module) XsetNodes(v0, v1, v2 int32) int32 {
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
-			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88208))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t6 := m._redlock_client_set_nodes(t5, v3, v4+i32(1), i32(181), v2, i32(88272))
 			mem = m.memory
 			v0 = t6
 			goto l1
 		}
 	l2:
-		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88208))
+		t7 := m._redlock_nodes_parse(v3+i32(268), v0, i32(88272))
 		mem = m.memory
 		v0 = t7
 		if v0 != 0 {
 			goto l1
 		}
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 		t9 := int32(load32(mem, uint64(uint32(v3))+268))
 		v0 = t9
 		t10 := int32(load32(mem, uint64(uint32(v0))+4))
 		t11 := int32(load32(mem, uint32(v0)))
-		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88208))
+		t12 := m._redlock_client_set_nodes(t8, t10, t11, i32(181), v2, i32(88272))
 		mem = m.memory
 		v0 = t12
 		t13 := int32(load32(mem, uint64(uint32(v3))+268))
@@ -99381,7 +99421,7 @@ func (m *Module) XleaveNodes(v0 int32) {
 	v1 = t0 - i32(1040)
 	m.___stack_pointer = v1
 	{
-		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+		t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 		t2 := m._rlk_set_nodes_leave(t1, v0, v1+i32(8))
 		if t2 == 0 {
 			goto l0
@@ -99395,7 +99435,7 @@ l0:
 func (m *Module) Xmetrics(v0 int32) int32 {
 	var v1, v2 int32
 	{
-		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+		t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 		t1 := m._redlock_client_stats_text(t0, v0, i32(0), i32(0))
 		v1 = t1 + i32(1)
 		t2 := m._malloc(v1)
@@ -99403,7 +99443,7 @@ func (m *Module) Xmetrics(v0 int32) int32 {
 		if v2 == 0 {
 			goto l0
 		}
-		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+		t3 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 		_ = m._redlock_client_stats_text(t3, v0, v2, v1)
 	}
 l0:
@@ -99417,7 +99457,7 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 	mem := m.memory
 	{
 		{
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			t2 := m._redlock_peek_ex(t1, v0, v1, i32(182), v2)
 			mem = m.memory
 			v0 = t2
@@ -99426,12 +99466,12 @@ func (m *Module) Xpeek(v0, v1, v2 int32) int32 {
 			}
 			store32(mem, uint64(uint32(v3))+4, uint32(v1))
 			store32(mem, uint32(v3), uint32(i32(65536)))
-			t3 := m._rlk_error(i32(88208), i32(-1), i32(27142), v3)
+			t3 := m._rlk_error(i32(88272), i32(-1), i32(27142), v3)
 			v1 = t3
 			goto l1
 		}
 	l0:
-		t4 := m._rlk_error_of_status(i32(88208), v0)
+		t4 := m._rlk_error_of_status(i32(88272), v0)
 		v1 = t4
 	}
 l1:
@@ -99463,7 +99503,7 @@ func (m *Module) _on_peeked(v0, v1, v2, v3, v4 int32) {
 			goto l1
 		}
 	l0:
-		t6 := m._strcmp(v2+i32(16), i32(50425))
+		t6 := m._strcmp(v2+i32(16), i32(50483))
 		v6 = t6
 		t8 := v5 + i32(8)
 		t9 := v0
@@ -99493,7 +99533,7 @@ func (m *Module) XlateTurn(v0 float64, v1 int32) float64 {
 	var v4 int64
 	t0 := m._rlk_clock_us()
 	v2 = t0
-	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89236))
+	t1 := int32(load32(m.memory, uint64(uint32(i32(0)))+89300))
 	v3 = t1
 	{
 		t2 := _rlk_loop()
@@ -99538,7 +99578,7 @@ func (m *Module) Xending(v0 int32) int32 {
 		if t2 != 0 {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 		_ = m._rlk_cluster_deliver(t3 + i32(280))
 		mem = m.memory
 		t5 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -99641,7 +99681,7 @@ func (m *Module) _rlk_notify(v0, v1, v2, v3 int32) {
 			}
 		}
 	l2:
-		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+		t15 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 		_ = m._rlk_explain(v4+i32(1032), t15, i32(0), i32(0), v2, v3)
 		mem = m.memory
 		if v2 != i32(-9) {
@@ -99667,7 +99707,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 	m.___stack_pointer = v0
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89240))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+89304))
 		v1 = t1
 		if v1 == 0 {
 			goto l0
@@ -99702,7 +99742,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 					if t6 != 0 {
 						goto l3
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 					_ = m._rlk_explain(v0+i32(8), t7, i32(0), i32(0), i32(-10), i32(0))
 					mem = m.memory
 					t9 := m._strdup(v2)
@@ -99712,7 +99752,7 @@ func (m *Module) _rlk_leases_revoke_adoptions() {
 			l3:
 				t10 := int32(load32(mem, uint64(uint32(v1))+4))
 				v3 = t10
-				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+				t11 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 				_ = m._rlk_explain(v0+i32(8), t11, i32(0), i32(0), i32(-10), i32(0))
 				mem = m.memory
 				m._host_notify(v3, i32(4), i32(-10), v2, i32(0))
@@ -99742,7 +99782,7 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 				mem = m.memory
 				v5 = t1
 				if v5 == 0 {
-					_ = m._rlk_error_of_status(i32(88208), i32(-2))
+					_ = m._rlk_error_of_status(i32(88272), i32(-2))
 					mem = m.memory
 					v5 = i32(0)
 					goto l4
@@ -99804,37 +99844,37 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 	l1:
 		store32(mem, uint64(uint32(v5))+44, uint32(i32(-7)))
 		store32(mem, uint64(uint32(v5))+4, uint32(v0))
-		t11 := int64(load64(mem, uint32(i32(90288)+i32(224))))
+		t11 := int64(load64(mem, uint32(i32(90352)+i32(224))))
 		store64(mem, uint64(uint32(v5))+8, uint64(t11))
 		{
 			{
-				t12 := int32(mem[uint32(i32(90288)+i32(192))])
+				t12 := int32(mem[uint32(i32(90352)+i32(192))])
 				if t12 == 0 {
 					goto l6
 				}
-				t13 := int32(load32(mem, uint32(i32(90288)+i32(172))))
+				t13 := int32(load32(mem, uint32(i32(90352)+i32(172))))
 				if t13 == 0 {
 					goto l6
 				}
-				t14 := m._rlk_error(i32(88208), i32(-1), i32(66343), i32(0))
+				t14 := m._rlk_error(i32(88272), i32(-1), i32(66401), i32(0))
 				mem = m.memory
 				v6 = t14
 				goto l7
 			}
 		l6:
-			store32(mem, uint32(i32(90288)+i32(184)), uint32(i32(183)))
-			store32(mem, uint32(i32(90288)+i32(180)), uint32(i32(184)))
-			store32(mem, uint32(i32(90288)+i32(200)), uint32(i32(88208)))
-			store32(mem, uint32(i32(90288)+i32(188)), uint32(v5))
-			t15 := int32(mem[uint32(i32(90288)+i32(232))])
-			t17 := i32(90288) + i32(196)
+			store32(mem, uint32(i32(90352)+i32(184)), uint32(i32(183)))
+			store32(mem, uint32(i32(90352)+i32(180)), uint32(i32(184)))
+			store32(mem, uint32(i32(90352)+i32(200)), uint32(i32(88272)))
+			store32(mem, uint32(i32(90352)+i32(188)), uint32(v5))
+			t15 := int32(mem[uint32(i32(90352)+i32(232))])
+			t17 := i32(90352) + i32(196)
 			p16 := i32(0)
 			if t15 != 0 {
 				p16 = i32(185)
 			}
 			store32(mem, uint32(t17), uint32(p16))
-			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
-			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90288)+i32(144))
+			t18 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+			t19 := m._redlock_lock_new_all(v5, t18, v4, v3, i32(90352)+i32(144))
 			mem = m.memory
 			v6 = t19
 		}
@@ -99852,14 +99892,14 @@ func (m *Module) Xlease(v0, v1, v2, v3 int32) int32 {
 		store32(mem, uint32(v5+i32(36)), uint32(v0))
 		t20 := int32(load32(mem, uint32(v5)))
 		store32(mem, uint32(v5+i32(32)), uint32(t20))
-		t21 := int32(mem[uint32(i32(90288)+i32(232))])
+		t21 := int32(mem[uint32(i32(90352)+i32(232))])
 		mem[uint64(uint32(v5))+22] = byte(t21)
 	}
 l4:
 	m.___stack_pointer = v4 + i32(144)
 	return v5
 }
-func (m *Module) fn1031(v0, v1, v2, v3 int32) {
+func (m *Module) fn1039(v0, v1, v2, v3 int32) {
 	var v4 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(1040)
@@ -99886,7 +99926,7 @@ func (m *Module) fn1031(v0, v1, v2, v3 int32) {
 			if t3 != 0 {
 				goto l2
 			}
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			_ = m._rlk_explain(v4+i32(8), t4, i32(0), i32(0), v1, v2)
 			mem = m.memory
 			t6 := m._strdup(v4 + i32(8) | i32(4))
@@ -99900,7 +99940,7 @@ func (m *Module) fn1031(v0, v1, v2, v3 int32) {
 l1:
 	m.___stack_pointer = v4 + i32(1040)
 }
-func (m *Module) fn1032(v0, v1, v2, v3 int32) {
+func (m *Module) fn1040(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -99927,7 +99967,7 @@ func (m *Module) fn1032(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(3), v1, v2)
 	}
 }
-func (m *Module) fn1033(v0, v1, v2, v3 int32) {
+func (m *Module) fn1041(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	{
 		{
@@ -99967,7 +100007,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100015,7 +100055,7 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 				}
 				m._rlk_lock_check_expiry(v1 + i32(80))
 				mem = m.memory
-				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+				t16 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 				_ = m._rlk_cluster_deliver(t16 + i32(280))
 				mem = m.memory
 			}
@@ -100033,14 +100073,14 @@ func (m *Module) Xstart(v0, v1 int32) int32 {
 					}
 				}
 			l8:
-				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+				t20 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 				t21 := m._rlk_drain_strerror(t20, v3)
 				mem = m.memory
 				v0 = t21
 			}
 		l9:
 			store32(mem, uint32(v2), uint32(v0))
-			t22 := m._rlk_error(i32(88208), v3, i32(36275), v2)
+			t22 := m._rlk_error(i32(88272), v3, i32(36275), v2)
 			mem = m.memory
 			v3 = t22
 			goto l10
@@ -100068,7 +100108,7 @@ l10:
 	m.___stack_pointer = v2 + i32(16)
 	return v3
 }
-func (m *Module) fn1035(v0, v1, v2, v3 int32) {
+func (m *Module) fn1043(v0, v1, v2, v3 int32) {
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
 	store32(mem, uint64(uint32(v3))+16, uint32(t0+i32(-1)))
@@ -100104,7 +100144,7 @@ func (m *Module) fn1035(v0, v1, v2, v3 int32) {
 		m._rlk_notify(t4, i32(0), v1, v2)
 	}
 }
-func (m *Module) fn1036(v0, v1, v2, v3 int32) {
+func (m *Module) fn1044(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100134,8 +100174,8 @@ func (m *Module) fn1036(v0, v1, v2, v3 int32) {
 				goto l2
 			}
 			mem[uint64(uint32(v3))+20] = byte(i32(1))
-			store32(mem, uint64(uint32(v3))+56, uint32(i32(89240)))
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89240))
+			store32(mem, uint64(uint32(v3))+56, uint32(i32(89304)))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+89304))
 			t5 := v3
 			v4 = t4
 			store32(mem, uint64(uint32(t5))+52, uint32(v4))
@@ -100144,14 +100184,14 @@ func (m *Module) fn1036(v0, v1, v2, v3 int32) {
 			}
 			store32(mem, uint64(uint32(v4))+56, uint32(v3+i32(52)))
 		l3:
-			store32(mem, uint64(uint32(i32(0)))+89240, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+89304, uint32(v3))
 		}
 	l2:
 		t6 := int32(load32(mem, uint64(uint32(v3))+4))
 		m._rlk_notify(t6, i32(1), v1, v2)
 	}
 }
-func (m *Module) fn1037(v0, v1, v2, v3 int32) {
+func (m *Module) fn1045(v0, v1, v2, v3 int32) {
 	var v4 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v3))+16))
@@ -100204,7 +100244,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 				if t3 != 0 {
 					goto l0
 				}
-				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+				t4 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 				_ = m._rlk_cluster_deliver(t4 + i32(280))
 				mem = m.memory
 				t6 := int32(load32(mem, uint64(uint32(v0))+44))
@@ -100238,7 +100278,7 @@ func (m *Module) Xleave(v0 int32) int32 {
 			}
 			m._rlk_lock_check_expiry(v3 + i32(80))
 			mem = m.memory
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			_ = m._rlk_cluster_deliver(t11 + i32(280))
 			mem = m.memory
 		}
@@ -100256,14 +100296,14 @@ func (m *Module) Xleave(v0 int32) int32 {
 				}
 			}
 		l4:
-			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+			t15 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 			t16 := m._rlk_drain_strerror(t15, v2)
 			mem = m.memory
 			v0 = t16
 		}
 	l5:
 		store32(mem, uint32(v1), uint32(v0))
-		t17 := m._rlk_error(i32(88208), v2, i32(36275), v1)
+		t17 := m._rlk_error(i32(88272), v2, i32(36275), v1)
 		v0 = t17
 	}
 l2:
@@ -100358,7 +100398,7 @@ func (m *Module) Xtoken(v0 int32) int32 {
 	return t1
 }
 func _rlk_loop() int32 {
-	return i32(89244)
+	return i32(89308)
 }
 func (m *Module) _uv_prepare_init(v0, v1 int32) int32 {
 	store32(m.memory, uint64(uint32(v1))+4, uint32(v0))
@@ -100428,7 +100468,7 @@ func (m *Module) _uv_poll_init_socket(v0, v1, v2 int32) int32 {
 	v3 = i32(0)
 	store32(mem, uint64(uint32(v1))+24, uint32(i32(0)))
 	store32(mem, uint64(uint32(v1))+20, uint32(v2))
-	store32(mem, uint32(v2<<2+i32(89264)), uint32(v1))
+	store32(mem, uint32(v2<<2+i32(89328)), uint32(v1))
 l0:
 	return v3
 }
@@ -100487,7 +100527,7 @@ l1:
 	v3 = i32(-1024)
 l8:
 	{
-		v4 = v3 + i32(90288)
+		v4 = v3 + i32(90352)
 		t5 := int32(load32(mem, uint32(v4)))
 		if t5 != v0 {
 			goto l4
@@ -100496,7 +100536,7 @@ l8:
 	}
 l4:
 	{
-		v4 = v3 + i32(90292)
+		v4 = v3 + i32(90356)
 		t6 := int32(load32(mem, uint32(v4)))
 		if t6 != v0 {
 			goto l5
@@ -100505,7 +100545,7 @@ l4:
 	}
 l5:
 	{
-		v4 = v3 + i32(90296)
+		v4 = v3 + i32(90360)
 		t7 := int32(load32(mem, uint32(v4)))
 		if t7 != v0 {
 			goto l6
@@ -100514,7 +100554,7 @@ l5:
 	}
 l6:
 	{
-		v4 = v3 + i32(90300)
+		v4 = v3 + i32(90364)
 		t8 := int32(load32(mem, uint32(v4)))
 		if t8 != v0 {
 			goto l7
@@ -100543,7 +100583,7 @@ func (m *Module) Xready(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint32(v0<<2+i32(89264))))
+			t0 := int32(load32(mem, uint32(v0<<2+i32(89328))))
 			v3 = t0
 			if v3 != 0 {
 				goto l1
@@ -100573,7 +100613,7 @@ func (m *Module) Xflush() float64 {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89244))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89308))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -100584,14 +100624,14 @@ func (m *Module) Xflush() float64 {
 	}
 l0:
 	{
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89260))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
 		v0 = t2
 		if v0 == 0 {
 			goto l1
 		}
 	l4:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89260, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89324, uint32(i32(0)))
 		l3:
 			{
 				t3 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -100611,7 +100651,7 @@ l0:
 					goto l3
 				}
 			}
-			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89260))
+			t5 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
 			v0 = t5
 			if v0 != 0 {
 				goto l4
@@ -100620,9 +100660,9 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89256))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89320))
 		if t6 == 0 {
-			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89252))
+			t8 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
 			v0 = t8
 			if v0 != 0 {
 				t9 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -100641,7 +100681,7 @@ func (m *Module) Xturn() float64 {
 	var v2, v3 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89252))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
 		v0 = t0
 		if v0 == 0 {
 			goto l0
@@ -100663,7 +100703,7 @@ func (m *Module) Xturn() float64 {
 	}
 l0:
 	{
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89248))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+89312))
 		v0 = t4
 		if v0 == 0 {
 			goto l1
@@ -100674,7 +100714,7 @@ l0:
 	}
 l1:
 	{
-		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89244))
+		t6 := int32(load32(mem, uint64(uint32(i32(0)))+89308))
 		v0 = t6
 		if v0 == 0 {
 			goto l2
@@ -100685,14 +100725,14 @@ l1:
 	}
 l2:
 	{
-		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89260))
+		t8 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
 		v0 = t8
 		if v0 == 0 {
 			goto l3
 		}
 	l6:
 		{
-			store32(mem, uint64(uint32(i32(0)))+89260, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+89324, uint32(i32(0)))
 		l5:
 			{
 				t9 := int32(load32(mem, uint64(uint32(v0))+12))
@@ -100712,7 +100752,7 @@ l2:
 					goto l5
 				}
 			}
-			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89260))
+			t11 := int32(load32(mem, uint64(uint32(i32(0)))+89324))
 			v0 = t11
 			if v0 != 0 {
 				goto l6
@@ -100721,9 +100761,9 @@ l2:
 	}
 l3:
 	{
-		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89256))
+		t12 := int32(load32(mem, uint64(uint32(i32(0)))+89320))
 		if t12 == 0 {
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89252))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+89316))
 			v0 = t14
 			if v0 != 0 {
 				t15 := math.Float64frombits(load64(mem, uint64(uint32(v0))+24))
@@ -100756,7 +100796,7 @@ func (m *Module) _rlk_socket_send(v0, v1, v2 int32) int32 {
 			goto l0
 		}
 		t1 := m._host_fault(v0, i32(0), i32(0))
-		t2 := m.___tls_base + i32(91032)
+		t2 := m.___tls_base + i32(91096)
 		v2 = t1
 		p3 := i32(64)
 		if v2 != 0 {
@@ -100812,7 +100852,7 @@ l5:
 		t8 := int32(load32(mem, uint64(uint32(v0))+136))
 		t9 := m._host_fault(t8, v0+i32(8), i32(128))
 		mem = m.memory
-		t10 := m.___tls_base + i32(91032)
+		t10 := m.___tls_base + i32(91096)
 		v0 = t9
 		p11 := i32(64)
 		if v0 != 0 {
@@ -100856,7 +100896,7 @@ func (m *Module) _redisNetRead(v0, v1, v2 int32) int32 {
 			t6 := int32(load32(mem, uint64(uint32(v0))+136))
 			t7 := m._host_fault(t6, v0+i32(8), i32(128))
 			mem = m.memory
-			t8 := m.___tls_base + i32(91032)
+			t8 := m.___tls_base + i32(91096)
 			v0 = t7
 			p9 := i32(64)
 			if v0 != 0 {
@@ -100905,7 +100945,7 @@ func (m *Module) _redisCheckSocketError(v0 int32) int32 {
 		t2 := int32(load32(mem, uint64(uint32(v0))+136))
 		t3 := m._host_fault(t2, v0+i32(8), i32(128))
 		mem = m.memory
-		t4 := m.___tls_base + i32(91032)
+		t4 := m.___tls_base + i32(91096)
 		v0 = t3
 		p5 := i32(64)
 		if v0 != 0 {
@@ -100962,12 +101002,12 @@ func _redisSetTcpNoDelay(v0 int32) int32 {
 }
 func (m *Module) XoptionName(v0 int32) int32 {
 	var v1 int32
-	v1 = i32(74866)
+	v1 = i32(74924)
 	{
 		if uint32(v0) > uint32(i32(39)) {
 			goto l0
 		}
-		t0 := int32(load32(m.memory, uint32(v0<<4+i32(84560))))
+		t0 := int32(load32(m.memory, uint32(v0<<4+i32(84624))))
 		v1 = t0
 	}
 l0:
@@ -100981,22 +101021,22 @@ func (m *Module) XoptionOfLock(v0 int32) int32 {
 	return p0
 }
 func (m *Module) Xbegin() {
-	memory_zero(m.memory, uint32(i32(90288)), uint32(i32(240)))
-	m._redlock_options_init_sized(i32(90288), i32(136))
-	m._redlock_lock_options_init_sized(i32(90432), i32(80))
-	store64(m.memory, uint64(uint32(i32(0)))+90512, uint64(i64(-1)))
+	memory_zero(m.memory, uint32(i32(90352)), uint32(i32(240)))
+	m._redlock_options_init_sized(i32(90352), i32(136))
+	m._redlock_lock_options_init_sized(i32(90496), i32(80))
+	store64(m.memory, uint64(uint32(i32(0)))+90576, uint64(i64(-1)))
 }
 func (m *Module) Xexpected(v0 int32) int32 {
 	var v1 int32
 	v1 = i32(46041)
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint32(v0<<4+i32(84564))))
+		t0 := int32(load32(mem, uint32(v0<<4+i32(84628))))
 		switch t0 {
 		case 1:
-			return i32(63677)
+			return i32(63735)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 			return t1
 		case 2:
 			return i32(44129)
@@ -101019,7 +101059,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 				goto l0
 			}
 			v3 = i32(0)
-			t0 := m._rlk_option_parse(v0, i32(90288), v1, i32(0), i32(189))
+			t0 := m._rlk_option_parse(v0, i32(90352), v1, i32(0), i32(189))
 			mem = m.memory
 			if t0 == 0 {
 				goto l1
@@ -101031,14 +101071,14 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 		}
 		v3 = i32(46041)
 		{
-			t1 := int32(load32(mem, uint32(v0<<4+i32(84564))))
+			t1 := int32(load32(mem, uint32(v0<<4+i32(84628))))
 			switch t1 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63677)
+				return i32(63735)
 			case 4:
-				t2 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+				t2 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 				return t2
 			case 2:
 				return i32(44129)
@@ -101053,7 +101093,7 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			if v0 != i32(34) {
 				goto l8
 			}
-			store32(mem, uint64(uint32(i32(0)))+90464, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+90528, uint32(v2))
 			goto l9
 		l8:
 			v3 = i32(39095)
@@ -101064,8 +101104,8 @@ func (m *Module) XsetText(v0, v1, v2 int32) int32 {
 			}
 		}
 	l9:
-		t4 := int32(load32(mem, uint32(v0<<4+i32(84568))))
-		store32(mem, uint32(t4+i32(90288)), uint32(v1))
+		t4 := int32(load32(mem, uint32(v0<<4+i32(84632))))
+		store32(mem, uint32(t4+i32(90352)), uint32(v1))
 		v3 = i32(0)
 	}
 l1:
@@ -101107,14 +101147,14 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(46041)
 		{
-			t6 := int32(load32(mem, uint32(v0<<4+i32(84564))))
+			t6 := int32(load32(mem, uint32(v0<<4+i32(84628))))
 			switch t6 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63677)
+				return i32(63735)
 			case 4:
-				t7 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+				t7 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 				return t7
 			case 2:
 				return i32(44129)
@@ -101130,7 +101170,7 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(0)
 		{
-			t8 := int32(load32(mem, uint32(v0<<4+i32(84568))))
+			t8 := int32(load32(mem, uint32(v0<<4+i32(84632))))
 			v7 = t8
 			switch v7 + i32(-208) {
 			case 0, 16:
@@ -101160,14 +101200,14 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 		}
 		v6 = i32(46041)
 		{
-			t9 := int32(load32(mem, uint32(v0<<4+i32(84564))))
+			t9 := int32(load32(mem, uint32(v0<<4+i32(84628))))
 			switch t9 {
 			case 0:
 				goto l1
 			case 1:
-				return i32(63677)
+				return i32(63735)
 			case 4:
-				t10 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+				t10 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 				return t10
 			case 2:
 				return i32(44129)
@@ -101178,9 +101218,9 @@ func (m *Module) XsetNumber(v0 int32, v1 float64) int32 {
 			}
 		}
 	l10:
-		t11 := int32(load32(mem, uint32(v0<<4+i32(84568))))
-		t12 := int32(load32(mem, uint32(v0<<4+i32(84572))))
-		memory_copy(mem, uint32(t11+i32(90288)), uint32(v2+i32(8)), uint32(t12))
+		t11 := int32(load32(mem, uint32(v0<<4+i32(84632))))
+		t12 := int32(load32(mem, uint32(v0<<4+i32(84636))))
+		memory_copy(mem, uint32(t11+i32(90352)), uint32(v2+i32(8)), uint32(t12))
 		v6 = i32(0)
 	}
 l1:
@@ -101192,12 +101232,12 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 	mem := m.memory
 	{
 		v3 = v0 << 4
-		t0 := int32(load32(mem, uint32(v3+i32(84564))))
+		t0 := int32(load32(mem, uint32(v3+i32(84628))))
 		switch t0 {
 		case 1:
-			return i32(63677)
+			return i32(63735)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 			return t1
 		case 5:
 			return i32(40571)
@@ -101205,8 +101245,8 @@ func (m *Module) XsetFlag(v0, v1 int32) int32 {
 			return i32(43118)
 		case 2:
 			v2 = i32(0)
-			t2 := int32(load32(mem, uint32(v3+i32(84568))))
-			t3 := t2 + i32(90288)
+			t2 := int32(load32(mem, uint32(v3+i32(84632))))
+			t3 := t2 + i32(90352)
 			var p4 int32
 			if v1 != i32(0) {
 				p4 = 1
@@ -101224,20 +101264,20 @@ func (m *Module) XsetFunction(v0 int32) int32 {
 	mem := m.memory
 	{
 		v2 = v0 << 4
-		t0 := int32(load32(mem, uint32(v2+i32(84564))))
+		t0 := int32(load32(mem, uint32(v2+i32(84628))))
 		switch t0 {
 		case 1:
-			return i32(63677)
+			return i32(63735)
 		case 4:
-			t1 := int32(load32(mem, uint64(uint32(i32(82720)+v0*i32(60)))+56))
+			t1 := int32(load32(mem, uint64(uint32(i32(82784)+v0*i32(60)))+56))
 			return t1
 		case 2:
 			return i32(44129)
 		default:
 			return i32(43118)
 		case 5:
-			t2 := int32(load32(mem, uint32(v2+i32(84568))))
-			mem[uint32(t2+i32(90288))] = byte(i32(1))
+			t2 := int32(load32(mem, uint32(v2+i32(84632))))
+			mem[uint32(t2+i32(90352))] = byte(i32(1))
 			v1 = i32(0)
 			fallthrough
 		case 0:
@@ -101336,7 +101376,7 @@ l0:
 func (m *Module) _rlk_resolver_close(v0 int32) {
 	m._uv_close(v0, i32(190))
 }
-func (m *Module) fn1096(v0 int32) {
+func (m *Module) fn1104(v0 int32) {
 	var v1 int32
 	mem := m.memory
 	t0 := int32(load32(mem, uint64(uint32(v0))+16))
@@ -101468,7 +101508,7 @@ func (m *Module) _clock_gettime(v0, v1 int32) int32 {
 	var v3 int64
 	{
 		{
-			if v0 != i32(85204) {
+			if v0 != i32(85268) {
 				goto l0
 			}
 			t0 := m._host_wall()
@@ -101531,7 +101571,7 @@ func (m *Module) _rlk_environment_forget() {
 	m._free(v0)
 }
 func (m *Module) _rlk_process_note(v0 int32) {
-	store32(m.memory, uint32(v0), uint32(i32(85200)))
+	store32(m.memory, uint32(v0), uint32(i32(85264)))
 	t0 := m._host_process()
 	store32(m.memory, uint64(uint32(v0))+4, uint32(t0))
 }
@@ -101563,7 +101603,7 @@ func (m *Module) ___assert_fail(v0, v1, v2, v3 int32) {
 	store32(mem, uint64(uint32(v4))+4, uint32(v1))
 	store32(mem, uint64(uint32(v4))+8, uint32(v2))
 	store32(mem, uint64(uint32(v4))+12, uint32(v3))
-	_ = m._snprintf(v4+i32(16), i32(256), i32(71063), v4)
+	_ = m._snprintf(v4+i32(16), i32(256), i32(71121), v4)
 	m._host_fail(v4 + i32(16))
 	panic("unreachable")
 }
@@ -101704,27 +101744,27 @@ func (m *Module) _rlk_tls_waits(v0 int32) int32 {
 func (m *Module) _rlk_waiter_add(v0 int32) {
 	var v1 int32
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+90528))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
 	store32(mem, uint64(uint32(v0))+16, uint32(t0))
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90532))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
 		v1 = t1
 		if v1 != 0 {
 			goto l0
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 		t3 := m._rlk_clock_us()
 		mem = m.memory
-		m._rlk_timer_set(t2+i32(376), i32(88048), t3+i64(1000000))
+		m._rlk_timer_set(t2+i32(376), i32(88112), t3+i64(1000000))
 		mem = m.memory
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90532))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
 		v1 = t4
 	}
 l0:
 	store32(mem, uint32(v0), uint32(v1))
-	store32(mem, uint64(uint32(v0))+4, uint32(i32(90532)))
+	store32(mem, uint64(uint32(v0))+4, uint32(i32(90596)))
 	{
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+90532))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
 		v1 = t5
 		if v1 == 0 {
 			goto l1
@@ -101732,7 +101772,7 @@ l0:
 		store32(mem, uint64(uint32(v1))+4, uint32(v0))
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+90532, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+90596, uint32(v0))
 }
 func (m *Module) _rlk_waiter_remove(v0 int32) {
 	var v1 int32
@@ -101756,32 +101796,32 @@ func (m *Module) _rlk_waiter_remove(v0 int32) {
 		}
 	l1:
 		store32(mem, uint64(uint32(v0))+4, uint32(i32(0)))
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90532))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
 		if t4 != 0 {
 			return
 		}
-		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
-		m._rlk_timer_stop(t5+i32(376), i32(88048))
+		t5 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
+		m._rlk_timer_stop(t5+i32(376), i32(88112))
 	}
 }
-func (m *Module) fn1127(v0 int32, v1 int64) {
+func (m *Module) fn1135(v0 int32, v1 int64) {
 	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
 	t0 := m.___stack_pointer
 	v2 = t0 - i32(112)
 	m.___stack_pointer = v2
 	mem := m.memory
-	t1 := int32(load32(mem, uint64(uint32(i32(0)))+90528))
-	store32(mem, uint64(uint32(i32(0)))+90528, uint32(t1+i32(1)))
-	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89236))
+	t1 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
+	store32(mem, uint64(uint32(i32(0)))+90592, uint32(t1+i32(1)))
+	t2 := int32(load32(mem, uint64(uint32(i32(0)))+89300))
 	m._rlk_timer_set(t2+i32(376), v0, v1+i64(1000000))
 	mem = m.memory
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+90532))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+90596))
 		v0 = t3
 		if v0 == 0 {
 			goto l0
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90528))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
 		v3 = t4
 		v4 = i32(0)
 		{
@@ -101797,7 +101837,7 @@ func (m *Module) fn1127(v0 int32, v1 int64) {
 					t7 := m._rlk_lock_why(t6, v2)
 					mem = m.memory
 					v6 = t7
-					t8 := int32(load32(mem, uint64(uint32(i32(0)))+90528))
+					t8 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
 					v3 = t8
 					if v6 == i32(-1) {
 						goto l1
@@ -101861,7 +101901,7 @@ func (m *Module) fn1127(v0 int32, v1 int64) {
 			if v5 == 0 {
 				goto l0
 			}
-			t14 := int32(load32(mem, uint64(uint32(i32(0)))+90528))
+			t14 := int32(load32(mem, uint64(uint32(i32(0)))+90592))
 			t15 := int32(load32(mem, uint64(uint32(v5))+16))
 			v0 = t14 - t15
 			if uint32(v0) < uint32(i32(2)) {
@@ -101941,74 +101981,74 @@ func (m *Module) _dlmalloc(v0 int32) int32 {
 	m.___stack_pointer = v1
 	mem := m.memory
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 		if t1 != 0 {
 			goto l0
 		}
 		t2 := m._sbrk(i32(0))
 		mem = m.memory
-		v2 = t2 - i32(353264)
+		v2 = t2 - i32(353328)
 		if uint32(v2) < uint32(i32(89)) {
 			goto l0
 		}
 		v3 = i32(0)
 		{
-			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+			t3 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
 			v4 = t3
 			if v4 != 0 {
 				goto l1
 			}
-			store64(mem, uint64(uint32(i32(0)))+91020, uint64(i64(-1)))
-			store64(mem, uint64(uint32(i32(0)))+91012, uint64(i64(0x1000000010000)))
+			store64(mem, uint64(uint32(i32(0)))+91084, uint64(i64(-1)))
+			store64(mem, uint64(uint32(i32(0)))+91076, uint64(i64(0x1000000010000)))
 			v4 = (v1+i32(8))&i32(-16) ^ i32(0x55555558)
-			store32(mem, uint64(uint32(i32(0)))+91008, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91028, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+90980, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91072, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91092, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+91044, uint32(i32(0)))
 		}
 	l1:
-		store32(mem, uint64(uint32(i32(0)))+90988, uint32(v2))
-		store32(mem, uint64(uint32(i32(0)))+90984, uint32(i32(353264)))
-		store32(mem, uint64(uint32(i32(0)))+90552, uint32(i32(353264)))
-		store32(mem, uint64(uint32(i32(0)))+90572, uint32(v4))
-		store32(mem, uint64(uint32(i32(0)))+90568, uint32(i32(-1)))
+		store32(mem, uint64(uint32(i32(0)))+91052, uint32(v2))
+		store32(mem, uint64(uint32(i32(0)))+91048, uint32(i32(353328)))
+		store32(mem, uint64(uint32(i32(0)))+90616, uint32(i32(353328)))
+		store32(mem, uint64(uint32(i32(0)))+90636, uint32(v4))
+		store32(mem, uint64(uint32(i32(0)))+90632, uint32(i32(-1)))
 	l2:
 		{
-			t4 := v3 + i32(90596)
-			v4 = v3 + i32(90584)
+			t4 := v3 + i32(90660)
+			v4 = v3 + i32(90648)
 			store32(mem, uint32(t4), uint32(v4))
 			t5 := v4
-			v5 = v3 + i32(90576)
+			v5 = v3 + i32(90640)
 			store32(mem, uint32(t5), uint32(v5))
-			store32(mem, uint32(v3+i32(90588)), uint32(v5))
-			t6 := v3 + i32(90604)
-			v5 = v3 + i32(90592)
+			store32(mem, uint32(v3+i32(90652)), uint32(v5))
+			t6 := v3 + i32(90668)
+			v5 = v3 + i32(90656)
 			store32(mem, uint32(t6), uint32(v5))
 			store32(mem, uint32(v5), uint32(v4))
-			t7 := v3 + i32(90612)
-			v4 = v3 + i32(90600)
+			t7 := v3 + i32(90676)
+			v4 = v3 + i32(90664)
 			store32(mem, uint32(t7), uint32(v4))
 			store32(mem, uint32(v4), uint32(v5))
-			store32(mem, uint32(v3+i32(90608)), uint32(v4))
+			store32(mem, uint32(v3+i32(90672)), uint32(v4))
 			v3 = v3 + i32(32)
 			if v3 != i32(256) {
 				goto l2
 			}
 		}
 		p8 := i32(0)
-		if (i32(353264)+i32(8))&i32(15) != 0 {
-			p8 = (i32(-8) - i32(353264)) & i32(15)
+		if (i32(353328)+i32(8))&i32(15) != 0 {
+			p8 = (i32(-8) - i32(353328)) & i32(15)
 		}
 		v3 = p8
-		v4 = i32(353264) + v3
+		v4 = i32(353328) + v3
 		t9 := v4 + i32(4)
 		v5 = v2 + i32(-56)
 		v3 = v5 - v3
 		store32(mem, uint32(t9), uint32(v3|i32(1)))
-		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91024))
-		store32(mem, uint64(uint32(i32(0)))+90564, uint32(t10))
-		store32(mem, uint64(uint32(i32(0)))+90548, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+90560, uint32(v4))
-		store32(mem, uint64(uint32(i32(353264)+v5))+4, uint32(i32(56)))
+		t10 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+		store32(mem, uint64(uint32(i32(0)))+90628, uint32(t10))
+		store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
+		store32(mem, uint64(uint32(i32(353328)+v5))+4, uint32(i32(56)))
 	}
 l0:
 	{
@@ -102021,7 +102061,7 @@ l0:
 					}
 					v3 = v0 + i32(19)
 					v2 = v3 & i32(-16)
-					t58 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+					t58 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 					v7 = t58
 					if v7 == 0 {
 						goto l8
@@ -102051,7 +102091,7 @@ l0:
 					v4 = i32(0) - v2
 					{
 						{
-							t62 := int32(load32(mem, uint32(v11<<2+i32(90840))))
+							t62 := int32(load32(mem, uint32(v11<<2+i32(90904))))
 							v5 = t62
 							if v5 != 0 {
 								goto l24
@@ -102135,7 +102175,7 @@ l0:
 						t76 := t75 | v5
 						v3 = i32_shr_u(v3, v5)
 						v5 = int32(uint32(v3)>>1) & i32(1)
-						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(90840))))
+						t77 := int32(load32(mem, uint32((t76|v5+i32_shr_u(v3, v5))<<2+i32(90904))))
 						v3 = t77
 					}
 				l29:
@@ -102180,7 +102220,7 @@ l0:
 					if v8 == 0 {
 						goto l8
 					}
-					t84 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+					t84 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 					if uint32(v4) >= uint32(t84-v2) {
 						goto l8
 					}
@@ -102225,7 +102265,7 @@ l0:
 							store32(mem, uint32(v6), uint32(i32(0)))
 							goto l34
 						}
-						t87 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+						t87 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 						t88 := int32(load32(mem, uint64(uint32(v8))+8))
 						v3 = t88
 						var p89 int32
@@ -102239,7 +102279,7 @@ l0:
 					}
 				}
 				{
-					t11 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+					t11 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 					v6 = t11
 					t13 := v6
 					p12 := (v0 + i32(19)) & i32(-16)
@@ -102250,7 +102290,7 @@ l0:
 					v4 = int32(uint32(v2) >> 3)
 					v3 = i32_shr_u(t13, v4)
 					if v3&i32(3) == 0 {
-						t19 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+						t19 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 						t20 := v2
 						v7 = t19
 						if uint32(t20) <= uint32(v7) {
@@ -102258,7 +102298,7 @@ l0:
 						}
 						{
 							if v3 == 0 {
-								t34 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+								t34 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 								v9 = t34
 								if v9 == 0 {
 									goto l8
@@ -102277,7 +102317,7 @@ l0:
 								t38 := t37 | v4
 								v3 = i32_shr_u(v3, v4)
 								v4 = int32(uint32(v3)>>1) & i32(1)
-								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(90840))))
+								t39 := int32(load32(mem, uint32((t38|v4+i32_shr_u(v3, v4))<<2+i32(90904))))
 								v0 = t39
 								t40 := int32(load32(mem, uint64(uint32(v0))+4))
 								v4 = t40&i32(-8) - v2
@@ -102334,7 +102374,7 @@ l0:
 													store32(mem, uint32(v11), uint32(i32(0)))
 													goto l19
 												}
-												t51 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+												t51 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 												t52 := int32(load32(mem, uint64(uint32(v0))+8))
 												v3 = t52
 												var p53 int32
@@ -102392,17 +102432,17 @@ l0:
 								v4 = int32(uint32(v3)>>1) & i32(1)
 								v5 = t25 | v4 + i32_shr_u(v3, v4)
 								v0 = v5 << 3
-								t26 := int32(load32(mem, uint32(v0+i32(90584))))
+								t26 := int32(load32(mem, uint32(v0+i32(90648))))
 								v4 = t26
 								t27 := int32(load32(mem, uint64(uint32(v4))+8))
 								v3 = t27
 								t28 := v3
-								v0 = v0 + i32(90576)
+								v0 = v0 + i32(90640)
 								if t28 != v0 {
 									goto l10
 								}
 								v6 = v6 & i32_rotl(i32(-2), v5)
-								store32(mem, uint64(uint32(i32(0)))+90536, uint32(v6))
+								store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6))
 								goto l11
 							}
 						l10:
@@ -102423,8 +102463,8 @@ l0:
 									goto l12
 								}
 								v8 = int32(uint32(v7) >> 3)
-								v2 = v8<<3 + i32(90576)
-								t31 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+								v2 = v8<<3 + i32(90640)
+								t31 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 								v4 = t31
 								{
 									{
@@ -102433,7 +102473,7 @@ l0:
 										if t32&v8 != 0 {
 											goto l13
 										}
-										store32(mem, uint64(uint32(i32(0)))+90536, uint32(v6|v8))
+										store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6|v8))
 										v8 = v2
 										goto l14
 									}
@@ -102448,25 +102488,25 @@ l0:
 								store32(mem, uint64(uint32(v4))+8, uint32(v8))
 							}
 						l12:
-							store32(mem, uint64(uint32(i32(0)))+90556, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+90544, uint32(v5))
+							store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+90608, uint32(v5))
 							goto l7
 						}
 					}
 					v5 = v3&i32(1) | v4 ^ i32(1)
 					v0 = v5 << 3
-					t14 := int32(load32(mem, uint32(v0+i32(90584))))
+					t14 := int32(load32(mem, uint32(v0+i32(90648))))
 					v4 = t14
 					v3 = v4 + i32(8)
 					{
 						t15 := int32(load32(mem, uint64(uint32(v4))+8))
 						v2 = t15
 						t16 := v2
-						v0 = v0 + i32(90576)
+						v0 = v0 + i32(90640)
 						if t16 != v0 {
 							goto l5
 						}
-						store32(mem, uint64(uint32(i32(0)))+90536, uint32(v6&i32_rotl(i32(-2), v5)))
+						store32(mem, uint64(uint32(i32(0)))+90600, uint32(v6&i32_rotl(i32(-2), v5)))
 						goto l6
 					}
 				l5:
@@ -102483,27 +102523,27 @@ l0:
 				}
 			l8:
 				{
-					t94 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+					t94 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 					v3 = t94
 					if uint32(v3) < uint32(v2) {
-						t97 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+						t97 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 						v0 = t97
 						if uint32(v0) <= uint32(v2) {
 							{
-								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
+								t100 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
 								if t100 == 0 {
 									goto l42
 								}
-								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91016))
+								t101 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
 								v4 = t101
 								goto l43
 							}
 						l42:
-							store64(mem, uint64(uint32(i32(0)))+91020, uint64(i64(-1)))
-							store64(mem, uint64(uint32(i32(0)))+91012, uint64(i64(0x1000000010000)))
-							store32(mem, uint64(uint32(i32(0)))+91008, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
-							store32(mem, uint64(uint32(i32(0)))+91028, uint32(i32(0)))
-							store32(mem, uint64(uint32(i32(0)))+90980, uint32(i32(0)))
+							store64(mem, uint64(uint32(i32(0)))+91084, uint64(i64(-1)))
+							store64(mem, uint64(uint32(i32(0)))+91076, uint64(i64(0x1000000010000)))
+							store32(mem, uint64(uint32(i32(0)))+91072, uint32((v1+i32(12))&i32(-16)^i32(0x55555558)))
+							store32(mem, uint64(uint32(i32(0)))+91092, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91044, uint32(i32(0)))
 							v4 = i32(65536)
 						l43:
 							v3 = i32(0)
@@ -102516,13 +102556,13 @@ l0:
 								v8 = t103 & v11
 								if uint32(v8) > uint32(v2) {
 									{
-										t104 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+										t104 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
 										v3 = t104
 										if v3 == 0 {
 											goto l45
 										}
 										{
-											t105 := int32(load32(mem, uint64(uint32(i32(0)))+90968))
+											t105 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
 											v4 = t105
 											v5 = v4 + v8
 											if uint32(v5) <= uint32(v4) {
@@ -102534,23 +102574,23 @@ l0:
 										}
 									l46:
 										v3 = i32(0)
-										store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(48)))
+										store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
 										goto l7
 									}
 								l45:
-									t106 := int32(mem[uint64(uint32(i32(0)))+90980])
+									t106 := int32(mem[uint64(uint32(i32(0)))+91044])
 									if t106&i32(4) != 0 {
 										goto l47
 									}
 									{
 										{
 											{
-												t107 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+												t107 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 												v4 = t107
 												if v4 == 0 {
 													goto l48
 												}
-												v3 = i32(90984)
+												v3 = i32(91048)
 											l51:
 												{
 													{
@@ -102581,7 +102621,7 @@ l0:
 											}
 											v6 = v8
 											{
-												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91012))
+												t112 := int32(load32(mem, uint64(uint32(i32(0)))+91076))
 												v3 = t112
 												v4 = v3 + i32(-1)
 												if v4&v0 == 0 {
@@ -102597,12 +102637,12 @@ l0:
 												goto l52
 											}
 											{
-												t113 := int32(load32(mem, uint64(uint32(i32(0)))+90976))
+												t113 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
 												v3 = t113
 												if v3 == 0 {
 													goto l54
 												}
-												t114 := int32(load32(mem, uint64(uint32(i32(0)))+90968))
+												t114 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
 												v4 = t114
 												v5 = v4 + v6
 												if uint32(v5) <= uint32(v4) {
@@ -102644,7 +102684,7 @@ l0:
 										goto l58
 									}
 									{
-										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91016))
+										t119 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
 										t120 := v7 - v6
 										v4 = t119
 										v4 = (t120 + v4) & (i32(0) - v4)
@@ -102670,23 +102710,23 @@ l0:
 									}
 									goto l52
 								}
-								store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(48)))
+								store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
 								goto l7
 							}
 						}
-						t98 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+						t98 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 						v3 = t98
 						v4 = v3 + v2
 						t99 := v4
 						v5 = v0 - v2
 						store32(mem, uint64(uint32(t99))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90548, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90560, uint32(v4))
+						store32(mem, uint64(uint32(i32(0)))+90612, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
 						store32(mem, uint64(uint32(v3))+4, uint32(v2|i32(3)))
 						v3 = v3 + i32(8)
 						goto l7
 					}
-					t95 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+					t95 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 					v4 = t95
 					{
 						v5 = v3 - v2
@@ -102695,8 +102735,8 @@ l0:
 						}
 						v0 = v4 + v2
 						store32(mem, uint64(uint32(v0))+4, uint32(v5|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90544, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90556, uint32(v0))
+						store32(mem, uint64(uint32(i32(0)))+90608, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
 						store32(mem, uint32(v4+v3), uint32(v5))
 						store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 						goto l40
@@ -102705,8 +102745,8 @@ l0:
 						v3 = v4 + v3
 						t96 := int32(load32(mem, uint64(uint32(v3))+4))
 						store32(mem, uint64(uint32(v3))+4, uint32(t96|i32(1)))
-						store32(mem, uint64(uint32(i32(0)))+90556, uint32(i32(0)))
-						store32(mem, uint64(uint32(i32(0)))+90544, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
+						store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
 					}
 				l40:
 					v3 = v4 + i32(8)
@@ -102717,8 +102757,8 @@ l0:
 					goto l56
 				}
 			l52:
-				t123 := int32(load32(mem, uint64(uint32(i32(0)))+90980))
-				store32(mem, uint64(uint32(i32(0)))+90980, uint32(t123|i32(4)))
+				t123 := int32(load32(mem, uint64(uint32(i32(0)))+91044))
+				store32(mem, uint64(uint32(i32(0)))+91044, uint32(t123|i32(4)))
 			}
 		l47:
 			if uint32(v8) > uint32(i32(0x7ffffffe)) {
@@ -102745,24 +102785,24 @@ l0:
 			}
 		}
 	l56:
-		t126 := int32(load32(mem, uint64(uint32(i32(0)))+90968))
+		t126 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
 		v3 = t126 + v6
-		store32(mem, uint64(uint32(i32(0)))+90968, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+91032, uint32(v3))
 		{
-			t127 := int32(load32(mem, uint64(uint32(i32(0)))+90972))
+			t127 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
 			if uint32(v3) <= uint32(t127) {
 				goto l62
 			}
-			store32(mem, uint64(uint32(i32(0)))+90972, uint32(v3))
+			store32(mem, uint64(uint32(i32(0)))+91036, uint32(v3))
 		}
 	l62:
 		{
 			{
-				t128 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+				t128 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 				v4 = t128
 				if v4 == 0 {
 					{
-						t134 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+						t134 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 						v3 = t134
 						if v3 == 0 {
 							goto l67
@@ -102772,33 +102812,33 @@ l0:
 						}
 					}
 				l67:
-					store32(mem, uint64(uint32(i32(0)))+90552, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90616, uint32(v0))
 				l68:
 					v3 = i32(0)
-					store32(mem, uint64(uint32(i32(0)))+90988, uint32(v6))
-					store32(mem, uint64(uint32(i32(0)))+90984, uint32(v0))
-					store32(mem, uint64(uint32(i32(0)))+90568, uint32(i32(-1)))
-					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91008))
-					store32(mem, uint64(uint32(i32(0)))+90572, uint32(t135))
-					store32(mem, uint64(uint32(i32(0)))+90996, uint32(i32(0)))
+					store32(mem, uint64(uint32(i32(0)))+91052, uint32(v6))
+					store32(mem, uint64(uint32(i32(0)))+91048, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90632, uint32(i32(-1)))
+					t135 := int32(load32(mem, uint64(uint32(i32(0)))+91072))
+					store32(mem, uint64(uint32(i32(0)))+90636, uint32(t135))
+					store32(mem, uint64(uint32(i32(0)))+91060, uint32(i32(0)))
 				l69:
 					{
-						t136 := v3 + i32(90596)
-						v4 = v3 + i32(90584)
+						t136 := v3 + i32(90660)
+						v4 = v3 + i32(90648)
 						store32(mem, uint32(t136), uint32(v4))
 						t137 := v4
-						v5 = v3 + i32(90576)
+						v5 = v3 + i32(90640)
 						store32(mem, uint32(t137), uint32(v5))
-						store32(mem, uint32(v3+i32(90588)), uint32(v5))
-						t138 := v3 + i32(90604)
-						v5 = v3 + i32(90592)
+						store32(mem, uint32(v3+i32(90652)), uint32(v5))
+						t138 := v3 + i32(90668)
+						v5 = v3 + i32(90656)
 						store32(mem, uint32(t138), uint32(v5))
 						store32(mem, uint32(v5), uint32(v4))
-						t139 := v3 + i32(90612)
-						v4 = v3 + i32(90600)
+						t139 := v3 + i32(90676)
+						v4 = v3 + i32(90664)
 						store32(mem, uint32(t139), uint32(v4))
 						store32(mem, uint32(v4), uint32(v5))
-						store32(mem, uint32(v3+i32(90608)), uint32(v4))
+						store32(mem, uint32(v3+i32(90672)), uint32(v4))
 						v3 = v3 + i32(32)
 						if v3 != i32(256) {
 							goto l69
@@ -102815,14 +102855,14 @@ l0:
 					v5 = v6 + i32(-56)
 					v3 = v5 - v3
 					store32(mem, uint64(uint32(t142))+4, uint32(v3|i32(1)))
-					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91024))
-					store32(mem, uint64(uint32(i32(0)))+90564, uint32(t143))
-					store32(mem, uint64(uint32(i32(0)))+90548, uint32(v3))
-					store32(mem, uint64(uint32(i32(0)))+90560, uint32(v4))
+					t143 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+					store32(mem, uint64(uint32(i32(0)))+90628, uint32(t143))
+					store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
+					store32(mem, uint64(uint32(i32(0)))+90624, uint32(v4))
 					store32(mem, uint64(uint32(v0+v5))+4, uint32(i32(56)))
 					goto l70
 				}
-				v3 = i32(90984)
+				v3 = i32(91048)
 			l65:
 				{
 					t129 := int32(load32(mem, uint32(v3)))
@@ -102849,16 +102889,16 @@ l0:
 						}
 						v5 = p145
 						v0 = t146 + v5
-						t147 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+						t147 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 						t148 := v0
 						v11 = t147 + v6
 						v5 = v11 - v5
 						store32(mem, uint64(uint32(t148))+4, uint32(v5|i32(1)))
 						store32(mem, uint64(uint32(v3))+4, uint32(v8+v6))
-						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91024))
-						store32(mem, uint64(uint32(i32(0)))+90564, uint32(t149))
-						store32(mem, uint64(uint32(i32(0)))+90548, uint32(v5))
-						store32(mem, uint64(uint32(i32(0)))+90560, uint32(v0))
+						t149 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+						store32(mem, uint64(uint32(i32(0)))+90628, uint32(t149))
+						store32(mem, uint64(uint32(i32(0)))+90612, uint32(v5))
+						store32(mem, uint64(uint32(i32(0)))+90624, uint32(v0))
 						store32(mem, uint64(uint32(v4+v11))+4, uint32(i32(56)))
 						goto l70
 					}
@@ -102872,18 +102912,18 @@ l0:
 			}
 		l66:
 			{
-				t150 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+				t150 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 				t151 := v0
 				v8 = t150
 				if uint32(t151) >= uint32(v8) {
 					goto l71
 				}
-				store32(mem, uint64(uint32(i32(0)))+90552, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+90616, uint32(v0))
 				v8 = v0
 			}
 		l71:
 			v5 = v0 + v6
-			v3 = i32(90984)
+			v3 = i32(91048)
 			{
 				{
 				l73:
@@ -102923,7 +102963,7 @@ l0:
 						v5 = t163 - v2
 						{
 							if v4 != v6 {
-								t165 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+								t165 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 								if t165 != v6 {
 									{
 										t167 := int32(load32(mem, uint64(uint32(v6))+4))
@@ -102941,7 +102981,7 @@ l0:
 												v4 = t168
 												t169 := v4
 												v8 = int32(uint32(v3) >> 3)
-												v0 = v8<<3 + i32(90576)
+												v0 = v8<<3 + i32(90640)
 												var p170 int32
 												if t169 == v0 {
 													p170 = 1
@@ -102960,8 +103000,8 @@ l0:
 														store32(mem, uint64(uint32(v4))+12, uint32(v3))
 														goto l85
 													}
-													t172 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-													store32(mem, uint64(uint32(i32(0)))+90536, uint32(t172&i32_rotl(i32(-2), v8)))
+													t172 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+													store32(mem, uint64(uint32(i32(0)))+90600, uint32(t172&i32_rotl(i32(-2), v8)))
 													goto l85
 												}
 											}
@@ -103029,7 +103069,7 @@ l0:
 												{
 													t183 := int32(load32(mem, uint64(uint32(v6))+28))
 													v4 = t183
-													v3 = v4<<2 + i32(90840)
+													v3 = v4<<2 + i32(90904)
 													t184 := int32(load32(mem, uint32(v3)))
 													if t184 != v6 {
 														goto l90
@@ -103038,8 +103078,8 @@ l0:
 													if v0 != 0 {
 														goto l91
 													}
-													t185 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-													store32(mem, uint64(uint32(i32(0)))+90540, uint32(t185&i32_rotl(i32(-2), v4)))
+													t185 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+													store32(mem, uint64(uint32(i32(0)))+90604, uint32(t185&i32_rotl(i32(-2), v4)))
 													goto l85
 												}
 											l90:
@@ -103104,9 +103144,9 @@ l0:
 									l96:
 										store32(mem, uint64(uint32(v2))+28, uint32(v3))
 										store64(mem, uint64(uint32(v2))+16, uint64(i64(0)))
-										v4 = v3<<2 + i32(90840)
+										v4 = v3<<2 + i32(90904)
 										{
-											t198 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+											t198 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 											v0 = t198
 											t199 := v0
 											v8 = i32_shl(i32(1), v3)
@@ -103142,7 +103182,7 @@ l0:
 												goto l80
 											}
 											store32(mem, uint32(v4), uint32(v2))
-											store32(mem, uint64(uint32(i32(0)))+90540, uint32(v0|v8))
+											store32(mem, uint64(uint32(i32(0)))+90604, uint32(v0|v8))
 											store32(mem, uint64(uint32(v2))+24, uint32(v4))
 											store32(mem, uint64(uint32(v2))+8, uint32(v2))
 											store32(mem, uint64(uint32(v2))+12, uint32(v2))
@@ -103150,17 +103190,17 @@ l0:
 										}
 									}
 									v4 = int32(uint32(v5) >> 3)
-									v3 = v4<<3 + i32(90576)
+									v3 = v4<<3 + i32(90640)
 									{
 										{
-											t192 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+											t192 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 											v5 = t192
 											t193 := v5
 											v4 = i32_shl(i32(1), v4)
 											if t193&v4 != 0 {
 												goto l94
 											}
-											store32(mem, uint64(uint32(i32(0)))+90536, uint32(v5|v4))
+											store32(mem, uint64(uint32(i32(0)))+90600, uint32(v5|v4))
 											v4 = v3
 											goto l95
 										}
@@ -103175,25 +103215,25 @@ l0:
 									store32(mem, uint64(uint32(v2))+8, uint32(v4))
 									goto l80
 								}
-								store32(mem, uint64(uint32(i32(0)))+90556, uint32(v2))
-								t166 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+								store32(mem, uint64(uint32(i32(0)))+90620, uint32(v2))
+								t166 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 								v3 = t166 + v5
-								store32(mem, uint64(uint32(i32(0)))+90544, uint32(v3))
+								store32(mem, uint64(uint32(i32(0)))+90608, uint32(v3))
 								store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 								store32(mem, uint32(v2+v3), uint32(v3))
 								goto l80
 							}
-							store32(mem, uint64(uint32(i32(0)))+90560, uint32(v2))
-							t164 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+							store32(mem, uint64(uint32(i32(0)))+90624, uint32(v2))
+							t164 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 							v3 = t164 + v5
-							store32(mem, uint64(uint32(i32(0)))+90548, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
 							store32(mem, uint64(uint32(v2))+4, uint32(v3|i32(1)))
 							goto l80
 						}
 					}
 				}
 			l74:
-				v3 = i32(90984)
+				v3 = i32(91048)
 			l78:
 				{
 					{
@@ -103230,18 +103270,18 @@ l0:
 							}
 							v8 = p211
 							store32(mem, uint64(uint32(v8))+4, uint32(i32(35)))
-							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91024))
-							store32(mem, uint64(uint32(i32(0)))+90564, uint32(t212))
-							store32(mem, uint64(uint32(i32(0)))+90548, uint32(v3))
-							store32(mem, uint64(uint32(i32(0)))+90560, uint32(v11))
-							t213 := int64(load64(mem, uint64(uint32(i32(0)))+90992))
+							t212 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+							store32(mem, uint64(uint32(i32(0)))+90628, uint32(t212))
+							store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
+							store32(mem, uint64(uint32(i32(0)))+90624, uint32(v11))
+							t213 := int64(load64(mem, uint64(uint32(i32(0)))+91056))
 							store64(mem, uint32(v8+i32(16)), uint64(t213))
-							t214 := int64(load64(mem, uint64(uint32(i32(0)))+90984))
+							t214 := int64(load64(mem, uint64(uint32(i32(0)))+91048))
 							store64(mem, uint64(uint32(v8))+8, uint64(t214))
-							store32(mem, uint64(uint32(i32(0)))+90992, uint32(v8+i32(8)))
-							store32(mem, uint64(uint32(i32(0)))+90988, uint32(v6))
-							store32(mem, uint64(uint32(i32(0)))+90984, uint32(v0))
-							store32(mem, uint64(uint32(i32(0)))+90996, uint32(i32(0)))
+							store32(mem, uint64(uint32(i32(0)))+91056, uint32(v8+i32(8)))
+							store32(mem, uint64(uint32(i32(0)))+91052, uint32(v6))
+							store32(mem, uint64(uint32(i32(0)))+91048, uint32(v0))
+							store32(mem, uint64(uint32(i32(0)))+91060, uint32(i32(0)))
 							v3 = v8 + i32(36)
 						l100:
 							{
@@ -103282,9 +103322,9 @@ l0:
 							l104:
 								store64(mem, uint64(uint32(v4))+16, uint64(i64(0)))
 								store32(mem, uint32(v4+i32(28)), uint32(v3))
-								v5 = v3<<2 + i32(90840)
+								v5 = v3<<2 + i32(90904)
 								{
-									t224 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+									t224 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 									v0 = t224
 									t225 := v0
 									v8 = i32_shl(i32(1), v3)
@@ -103320,7 +103360,7 @@ l0:
 										goto l70
 									}
 									store32(mem, uint32(v5), uint32(v4))
-									store32(mem, uint64(uint32(i32(0)))+90540, uint32(v0|v8))
+									store32(mem, uint64(uint32(i32(0)))+90604, uint32(v0|v8))
 									store32(mem, uint32(v4+i32(24)), uint32(v5))
 									store32(mem, uint64(uint32(v4))+8, uint32(v4))
 									store32(mem, uint64(uint32(v4))+12, uint32(v4))
@@ -103328,17 +103368,17 @@ l0:
 								}
 							}
 							v5 = int32(uint32(v6) >> 3)
-							v3 = v5<<3 + i32(90576)
+							v3 = v5<<3 + i32(90640)
 							{
 								{
-									t218 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+									t218 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 									v0 = t218
 									t219 := v0
 									v5 = i32_shl(i32(1), v5)
 									if t219&v5 != 0 {
 										goto l102
 									}
-									store32(mem, uint64(uint32(i32(0)))+90536, uint32(v0|v5))
+									store32(mem, uint64(uint32(i32(0)))+90600, uint32(v0|v5))
 									v5 = v3
 									goto l103
 								}
@@ -103381,26 +103421,26 @@ l0:
 			store32(mem, uint64(uint32(v4))+8, uint32(v3))
 		}
 	l70:
-		t233 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+		t233 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 		v3 = t233
 		if uint32(v3) <= uint32(v2) {
 			goto l61
 		}
-		t234 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+		t234 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 		v4 = t234
 		v5 = v4 + v2
 		t235 := v5
 		v3 = v3 - v2
 		store32(mem, uint64(uint32(t235))+4, uint32(v3|i32(1)))
-		store32(mem, uint64(uint32(i32(0)))+90548, uint32(v3))
-		store32(mem, uint64(uint32(i32(0)))+90560, uint32(v5))
+		store32(mem, uint64(uint32(i32(0)))+90612, uint32(v3))
+		store32(mem, uint64(uint32(i32(0)))+90624, uint32(v5))
 		store32(mem, uint64(uint32(v4))+4, uint32(v2|i32(3)))
 		v3 = v4 + i32(8)
 		goto l7
 	}
 l61:
 	v3 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(48)))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
 	goto l7
 l34:
 	{
@@ -103412,7 +103452,7 @@ l34:
 				t236 := int32(load32(mem, uint64(uint32(v8))+28))
 				t237 := v8
 				v5 = t236
-				v3 = v5<<2 + i32(90840)
+				v3 = v5<<2 + i32(90904)
 				t238 := int32(load32(mem, uint32(v3)))
 				if t237 != t238 {
 					goto l109
@@ -103422,7 +103462,7 @@ l34:
 					goto l110
 				}
 				v7 = v7 & i32_rotl(i32(-2), v5)
-				store32(mem, uint64(uint32(i32(0)))+90540, uint32(v7))
+				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v7))
 				goto l108
 			}
 		l109:
@@ -103480,17 +103520,17 @@ l108:
 			goto l114
 		}
 		v4 = int32(uint32(v4) >> 3)
-		v3 = v4<<3 + i32(90576)
+		v3 = v4<<3 + i32(90640)
 		{
 			{
-				t246 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+				t246 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 				v5 = t246
 				t247 := v5
 				v4 = i32_shl(i32(1), v4)
 				if t247&v4 != 0 {
 					goto l115
 				}
-				store32(mem, uint64(uint32(i32(0)))+90536, uint32(v5|v4))
+				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v5|v4))
 				v4 = v3
 				goto l116
 			}
@@ -103525,7 +103565,7 @@ l108:
 	l117:
 		store32(mem, uint64(uint32(v0))+28, uint32(v3))
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
-		v5 = v3<<2 + i32(90840)
+		v5 = v3<<2 + i32(90904)
 		{
 			t252 := v7
 			v2 = i32_shl(i32(1), v3)
@@ -103533,7 +103573,7 @@ l108:
 				goto l118
 			}
 			store32(mem, uint32(v5), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90540, uint32(v7|v2))
+			store32(mem, uint64(uint32(i32(0)))+90604, uint32(v7|v2))
 			store32(mem, uint64(uint32(v0))+24, uint32(v5))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -103591,7 +103631,7 @@ l19:
 				t259 := int32(load32(mem, uint64(uint32(v0))+28))
 				t260 := v0
 				v5 = t259
-				v3 = v5<<2 + i32(90840)
+				v3 = v5<<2 + i32(90904)
 				t261 := int32(load32(mem, uint32(v3)))
 				if t260 != t261 {
 					goto l122
@@ -103600,7 +103640,7 @@ l19:
 				if v8 != 0 {
 					goto l123
 				}
-				store32(mem, uint64(uint32(i32(0)))+90540, uint32(v9&i32_rotl(i32(-2), v5)))
+				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v9&i32_rotl(i32(-2), v5)))
 				goto l121
 			}
 		l122:
@@ -103658,15 +103698,15 @@ l125:
 			goto l127
 		}
 		v8 = int32(uint32(v7) >> 3)
-		v2 = v8<<3 + i32(90576)
-		t269 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+		v2 = v8<<3 + i32(90640)
+		t269 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 		v3 = t269
 		{
 			v8 = i32_shl(i32(1), v8)
 			if v8&v6 != 0 {
 				goto l128
 			}
-			store32(mem, uint64(uint32(i32(0)))+90536, uint32(v8|v6))
+			store32(mem, uint64(uint32(i32(0)))+90600, uint32(v8|v6))
 			v8 = v2
 			goto l129
 		l128:
@@ -103680,8 +103720,8 @@ l125:
 		store32(mem, uint64(uint32(v3))+8, uint32(v8))
 	}
 l127:
-	store32(mem, uint64(uint32(i32(0)))+90556, uint32(v5))
-	store32(mem, uint64(uint32(i32(0)))+90544, uint32(v4))
+	store32(mem, uint64(uint32(i32(0)))+90620, uint32(v5))
+	store32(mem, uint64(uint32(i32(0)))+90608, uint32(v4))
 l126:
 	v3 = v0 + i32(8)
 l7:
@@ -103715,7 +103755,7 @@ func (m *Module) _dlfree(v0 int32) {
 			t3 := v1
 			v2 = t2
 			v1 = t3 - v2
-			t4 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+			t4 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 			t5 := v1
 			v4 = t4
 			if uint32(t5) < uint32(v4) {
@@ -103723,7 +103763,7 @@ func (m *Module) _dlfree(v0 int32) {
 			}
 			v0 = v2 + v0
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 				if t6 == v1 {
 					t30 := int32(load32(mem, uint64(uint32(v3))+4))
 					v2 = t30
@@ -103731,7 +103771,7 @@ func (m *Module) _dlfree(v0 int32) {
 						goto l1
 					}
 					store32(mem, uint64(uint32(v3))+4, uint32(v2&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90544, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 					return
@@ -103801,7 +103841,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t22 := int32(load32(mem, uint64(uint32(v1))+28))
 								v4 = t22
-								v2 = v4<<2 + i32(90840)
+								v2 = v4<<2 + i32(90904)
 								t23 := int32(load32(mem, uint32(v2)))
 								if t23 != v1 {
 									goto l9
@@ -103810,8 +103850,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t24 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-								store32(mem, uint64(uint32(i32(0)))+90540, uint32(t24&i32_rotl(i32(-2), v4)))
+								t24 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t24&i32_rotl(i32(-2), v4)))
 								goto l1
 							}
 						l9:
@@ -103851,7 +103891,7 @@ func (m *Module) _dlfree(v0 int32) {
 					v4 = t7
 					t8 := v4
 					v5 = int32(uint32(v2) >> 3)
-					v6 = v5<<3 + i32(90576)
+					v6 = v5<<3 + i32(90640)
 					var p9 int32
 					if t8 == v6 {
 						p9 = 1
@@ -103870,8 +103910,8 @@ func (m *Module) _dlfree(v0 int32) {
 							store32(mem, uint64(uint32(v4))+12, uint32(v2))
 							goto l1
 						}
-						t11 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-						store32(mem, uint64(uint32(i32(0)))+90536, uint32(t11&i32_rotl(i32(-2), v5)))
+						t11 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+						store32(mem, uint64(uint32(i32(0)))+90600, uint32(t11&i32_rotl(i32(-2), v5)))
 						goto l1
 					}
 				}
@@ -103890,9 +103930,9 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l12
 		}
 		{
-			t32 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+			t32 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 			if t32 != v3 {
-				t35 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+				t35 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 				if t35 != v3 {
 					v0 = v2&i32(-8) + v0
 					{
@@ -103904,7 +103944,7 @@ func (m *Module) _dlfree(v0 int32) {
 							v4 = t37
 							t38 := v4
 							v5 = int32(uint32(v2) >> 3)
-							v6 = v5<<3 + i32(90576)
+							v6 = v5<<3 + i32(90640)
 							var p39 int32
 							if t38 == v6 {
 								p39 = 1
@@ -103923,8 +103963,8 @@ func (m *Module) _dlfree(v0 int32) {
 									store32(mem, uint64(uint32(v4))+12, uint32(v2))
 									goto l17
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-								store32(mem, uint64(uint32(i32(0)))+90536, uint32(t41&i32_rotl(i32(-2), v5)))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+								store32(mem, uint64(uint32(i32(0)))+90600, uint32(t41&i32_rotl(i32(-2), v5)))
 								goto l17
 							}
 						}
@@ -103937,7 +103977,7 @@ func (m *Module) _dlfree(v0 int32) {
 							if v6 == v3 {
 								goto l18
 							}
-							t45 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+							t45 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 							t46 := int32(load32(mem, uint64(uint32(v3))+8))
 							v2 = t46
 							var p47 int32
@@ -103992,7 +104032,7 @@ func (m *Module) _dlfree(v0 int32) {
 							{
 								t52 := int32(load32(mem, uint64(uint32(v3))+28))
 								v4 = t52
-								v2 = v4<<2 + i32(90840)
+								v2 = v4<<2 + i32(90904)
 								t53 := int32(load32(mem, uint32(v2)))
 								if t53 != v3 {
 									goto l22
@@ -104001,8 +104041,8 @@ func (m *Module) _dlfree(v0 int32) {
 								if v6 != 0 {
 									goto l23
 								}
-								t54 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-								store32(mem, uint64(uint32(i32(0)))+90540, uint32(t54&i32_rotl(i32(-2), v4)))
+								t54 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t54&i32_rotl(i32(-2), v4)))
 								goto l17
 							}
 						l22:
@@ -104040,32 +104080,32 @@ func (m *Module) _dlfree(v0 int32) {
 				l17:
 					store32(mem, uint32(v1+v0), uint32(v0))
 					store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-					t60 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+					t60 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 					if v1 != t60 {
 						goto l25
 					}
-					store32(mem, uint64(uint32(i32(0)))+90544, uint32(v0))
+					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90556, uint32(v1))
-				t36 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+				store32(mem, uint64(uint32(i32(0)))+90620, uint32(v1))
+				t36 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 				v0 = t36 + v0
-				store32(mem, uint64(uint32(i32(0)))+90544, uint32(v0))
+				store32(mem, uint64(uint32(i32(0)))+90608, uint32(v0))
 				store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
 				store32(mem, uint32(v1+v0), uint32(v0))
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+90560, uint32(v1))
-			t33 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+			store32(mem, uint64(uint32(i32(0)))+90624, uint32(v1))
+			t33 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 			v0 = t33 + v0
-			store32(mem, uint64(uint32(i32(0)))+90548, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+90612, uint32(v0))
 			store32(mem, uint64(uint32(v1))+4, uint32(v0|i32(1)))
-			t34 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+			t34 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 			if v1 != t34 {
 				return
 			}
-			store32(mem, uint64(uint32(i32(0)))+90544, uint32(i32(0)))
-			store32(mem, uint64(uint32(i32(0)))+90556, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
+			store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
 			return
 		}
 	l12:
@@ -104077,17 +104117,17 @@ func (m *Module) _dlfree(v0 int32) {
 			goto l26
 		}
 		v2 = int32(uint32(v0) >> 3)
-		v0 = v2<<3 + i32(90576)
+		v0 = v2<<3 + i32(90640)
 		{
 			{
-				t61 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+				t61 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 				v4 = t61
 				t62 := v4
 				v2 = i32_shl(i32(1), v2)
 				if t62&v2 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90536, uint32(v4|v2))
+				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v4|v2))
 				v2 = v0
 				goto l28
 			}
@@ -104122,10 +104162,10 @@ func (m *Module) _dlfree(v0 int32) {
 	l29:
 		store64(mem, uint64(uint32(v1))+16, uint64(i64(0)))
 		store32(mem, uint32(v1+i32(28)), uint32(v2))
-		v4 = v2<<2 + i32(90840)
+		v4 = v2<<2 + i32(90904)
 		{
 			{
-				t67 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+				t67 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 				v6 = t67
 				t68 := v6
 				v3 = i32_shl(i32(1), v2)
@@ -104133,7 +104173,7 @@ func (m *Module) _dlfree(v0 int32) {
 					goto l30
 				}
 				store32(mem, uint32(v4), uint32(v1))
-				store32(mem, uint64(uint32(i32(0)))+90540, uint32(v6|v3))
+				store32(mem, uint64(uint32(i32(0)))+90604, uint32(v6|v3))
 				store32(mem, uint32(v1+i32(24)), uint32(v4))
 				store32(mem, uint64(uint32(v1))+8, uint32(v1))
 				store32(mem, uint64(uint32(v1))+12, uint32(v1))
@@ -104179,13 +104219,13 @@ func (m *Module) _dlfree(v0 int32) {
 			store32(mem, uint64(uint32(v1))+8, uint32(v0))
 		}
 	l31:
-		t75 := int32(load32(mem, uint64(uint32(i32(0)))+90568))
+		t75 := int32(load32(mem, uint64(uint32(i32(0)))+90632))
 		v1 = t75 + i32(-1)
 		p76 := i32(-1)
 		if v1 != 0 {
 			p76 = v1
 		}
-		store32(mem, uint64(uint32(i32(0)))+90568, uint32(p76))
+		store32(mem, uint64(uint32(i32(0)))+90632, uint32(p76))
 	}
 }
 func (m *Module) _calloc(v0, v1 int32) int32 {
@@ -104247,9 +104287,9 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 							v7 = v6 + v5
 							{
 								if uint32(v5) < uint32(v2) {
-									t5 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+									t5 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 									if t5 != v7 {
-										t7 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+										t7 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 										if t7 != v7 {
 											t11 := int32(load32(mem, uint64(uint32(v7))+4))
 											v8 = t11
@@ -104270,7 +104310,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													v1 = t12
 													t13 := v1
 													v11 = int32(uint32(v8) >> 3)
-													v8 = v11<<3 + i32(90576)
+													v8 = v11<<3 + i32(90640)
 													var p14 int32
 													if t13 == v8 {
 														p14 = 1
@@ -104289,8 +104329,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 															store32(mem, uint64(uint32(v1))+12, uint32(v5))
 															goto l12
 														}
-														t16 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-														store32(mem, uint64(uint32(i32(0)))+90536, uint32(t16&i32_rotl(i32(-2), v11)))
+														t16 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+														store32(mem, uint64(uint32(i32(0)))+90600, uint32(t16&i32_rotl(i32(-2), v11)))
 														goto l12
 													}
 												}
@@ -104303,7 +104343,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													if v8 == v7 {
 														goto l13
 													}
-													t20 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+													t20 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 													t21 := int32(load32(mem, uint64(uint32(v7))+8))
 													v1 = t21
 													var p22 int32
@@ -104358,7 +104398,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 													{
 														t27 := int32(load32(mem, uint64(uint32(v7))+28))
 														v5 = t27
-														v1 = v5<<2 + i32(90840)
+														v1 = v5<<2 + i32(90904)
 														t28 := int32(load32(mem, uint32(v1)))
 														if t28 != v7 {
 															goto l17
@@ -104367,8 +104407,8 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 														if v8 != 0 {
 															goto l18
 														}
-														t29 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-														store32(mem, uint64(uint32(i32(0)))+90540, uint32(t29&i32_rotl(i32(-2), v5)))
+														t29 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+														store32(mem, uint64(uint32(i32(0)))+90604, uint32(t29&i32_rotl(i32(-2), v5)))
 														goto l12
 													}
 												l17:
@@ -104423,7 +104463,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 												return v0
 											}
 										}
-										t8 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+										t8 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 										v5 = t8 + v5
 										if uint32(v5) < uint32(v2) {
 											goto l3
@@ -104452,20 +104492,20 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 											v2 = i32(0)
 										}
 									l9:
-										store32(mem, uint64(uint32(i32(0)))+90556, uint32(v2))
-										store32(mem, uint64(uint32(i32(0)))+90544, uint32(v1))
+										store32(mem, uint64(uint32(i32(0)))+90620, uint32(v2))
+										store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
 										return v0
 									}
-									t6 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+									t6 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 									v5 = t6 + v5
 									if uint32(v5) <= uint32(v2) {
 										goto l3
 									}
 									store32(mem, uint32(v3), uint32(v2|v4&i32(1)|i32(2)))
 									v1 = v6 + v2
-									store32(mem, uint64(uint32(i32(0)))+90560, uint32(v1))
+									store32(mem, uint64(uint32(i32(0)))+90624, uint32(v1))
 									v2 = v5 - v2
-									store32(mem, uint64(uint32(i32(0)))+90548, uint32(v2))
+									store32(mem, uint64(uint32(i32(0)))+90612, uint32(v2))
 									store32(mem, uint64(uint32(v1))+4, uint32(v2|i32(1)))
 									return v0
 								}
@@ -104489,7 +104529,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 						if uint32(v5) < uint32(v2|i32(4)) {
 							goto l3
 						}
-						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91016))
+						t3 := int32(load32(mem, uint64(uint32(i32(0)))+91080))
 						if uint32(v5-v2) <= uint32(t3<<1) {
 							goto l4
 						}
@@ -104527,7 +104567,7 @@ func (m *Module) _realloc(v0, v1 int32) int32 {
 			l4:
 				return v0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(48)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
 			return i32(0)
 		}
 		t0 := m._dlmalloc(v1)
@@ -104552,7 +104592,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			v3 = t1
 			v1 = v3 + v1
 			{
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 				v0 = v0 - v3
 				if t2 == v0 {
 					t25 := int32(load32(mem, uint64(uint32(v2))+4))
@@ -104561,7 +104601,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 						goto l0
 					}
 					store32(mem, uint64(uint32(v2))+4, uint32(v3&i32(-2)))
-					store32(mem, uint64(uint32(i32(0)))+90544, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
 					store32(mem, uint32(v2), uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					return
@@ -104576,7 +104616,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							if v6 == v0 {
 								goto l5
 							}
-							t10 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+							t10 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 							t11 := int32(load32(mem, uint64(uint32(v0))+8))
 							v3 = t11
 							var p12 int32
@@ -104631,7 +104671,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 							{
 								t17 := int32(load32(mem, uint64(uint32(v0))+28))
 								v4 = t17
-								v3 = v4<<2 + i32(90840)
+								v3 = v4<<2 + i32(90904)
 								t18 := int32(load32(mem, uint32(v3)))
 								if t18 != v0 {
 									goto l9
@@ -104640,8 +104680,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 != 0 {
 									goto l10
 								}
-								t19 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-								store32(mem, uint64(uint32(i32(0)))+90540, uint32(t19&i32_rotl(i32(-2), v4)))
+								t19 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+								store32(mem, uint64(uint32(i32(0)))+90604, uint32(t19&i32_rotl(i32(-2), v4)))
 								goto l0
 							}
 						l9:
@@ -104681,7 +104721,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					v4 = t3
 					t4 := v4
 					v5 = int32(uint32(v3) >> 3)
-					v6 = v5<<3 + i32(90576)
+					v6 = v5<<3 + i32(90640)
 					var p5 int32
 					if t4 == v6 {
 						p5 = 1
@@ -104692,8 +104732,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					if v3 != v4 {
 						goto l4
 					}
-					t7 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-					store32(mem, uint64(uint32(i32(0)))+90536, uint32(t7&i32_rotl(i32(-2), v5)))
+					t7 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+					store32(mem, uint64(uint32(i32(0)))+90600, uint32(t7&i32_rotl(i32(-2), v5)))
 					goto l0
 				}
 			}
@@ -104715,9 +104755,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l12
 			}
 			{
-				t28 := int32(load32(mem, uint64(uint32(i32(0)))+90560))
+				t28 := int32(load32(mem, uint64(uint32(i32(0)))+90624))
 				if t28 != v2 {
-					t31 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+					t31 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 					if t31 != v2 {
 						v1 = v3&i32(-8) + v1
 						{
@@ -104729,7 +104769,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								v4 = t33
 								t34 := v4
 								v5 = int32(uint32(v3) >> 3)
-								v6 = v5<<3 + i32(90576)
+								v6 = v5<<3 + i32(90640)
 								var p35 int32
 								if t34 == v6 {
 									p35 = 1
@@ -104748,8 +104788,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 										store32(mem, uint64(uint32(v4))+12, uint32(v3))
 										goto l17
 									}
-									t37 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
-									store32(mem, uint64(uint32(i32(0)))+90536, uint32(t37&i32_rotl(i32(-2), v5)))
+									t37 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
+									store32(mem, uint64(uint32(i32(0)))+90600, uint32(t37&i32_rotl(i32(-2), v5)))
 									goto l17
 								}
 							}
@@ -104762,7 +104802,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								if v6 == v2 {
 									goto l18
 								}
-								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90552))
+								t41 := int32(load32(mem, uint64(uint32(i32(0)))+90616))
 								t42 := int32(load32(mem, uint64(uint32(v2))+8))
 								v3 = t42
 								var p43 int32
@@ -104817,7 +104857,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 								{
 									t48 := int32(load32(mem, uint64(uint32(v2))+28))
 									v4 = t48
-									v3 = v4<<2 + i32(90840)
+									v3 = v4<<2 + i32(90904)
 									t49 := int32(load32(mem, uint32(v3)))
 									if t49 != v2 {
 										goto l22
@@ -104826,8 +104866,8 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 									if v6 != 0 {
 										goto l23
 									}
-									t50 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
-									store32(mem, uint64(uint32(i32(0)))+90540, uint32(t50&i32_rotl(i32(-2), v4)))
+									t50 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
+									store32(mem, uint64(uint32(i32(0)))+90604, uint32(t50&i32_rotl(i32(-2), v4)))
 									goto l17
 								}
 							l22:
@@ -104865,32 +104905,32 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 					l17:
 						store32(mem, uint32(v0+v1), uint32(v1))
 						store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-						t56 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+						t56 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 						if v0 != t56 {
 							goto l25
 						}
-						store32(mem, uint64(uint32(i32(0)))+90544, uint32(v1))
+						store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
 						return
 					}
-					store32(mem, uint64(uint32(i32(0)))+90556, uint32(v0))
-					t32 := int32(load32(mem, uint64(uint32(i32(0)))+90544))
+					store32(mem, uint64(uint32(i32(0)))+90620, uint32(v0))
+					t32 := int32(load32(mem, uint64(uint32(i32(0)))+90608))
 					v1 = t32 + v1
-					store32(mem, uint64(uint32(i32(0)))+90544, uint32(v1))
+					store32(mem, uint64(uint32(i32(0)))+90608, uint32(v1))
 					store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
 					store32(mem, uint32(v0+v1), uint32(v1))
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90560, uint32(v0))
-				t29 := int32(load32(mem, uint64(uint32(i32(0)))+90548))
+				store32(mem, uint64(uint32(i32(0)))+90624, uint32(v0))
+				t29 := int32(load32(mem, uint64(uint32(i32(0)))+90612))
 				v1 = t29 + v1
-				store32(mem, uint64(uint32(i32(0)))+90548, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+90612, uint32(v1))
 				store32(mem, uint64(uint32(v0))+4, uint32(v1|i32(1)))
-				t30 := int32(load32(mem, uint64(uint32(i32(0)))+90556))
+				t30 := int32(load32(mem, uint64(uint32(i32(0)))+90620))
 				if v0 != t30 {
 					return
 				}
-				store32(mem, uint64(uint32(i32(0)))+90544, uint32(i32(0)))
-				store32(mem, uint64(uint32(i32(0)))+90556, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+90608, uint32(i32(0)))
+				store32(mem, uint64(uint32(i32(0)))+90620, uint32(i32(0)))
 				return
 			}
 		}
@@ -104903,17 +104943,17 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 			goto l26
 		}
 		v3 = int32(uint32(v1) >> 3)
-		v1 = v3<<3 + i32(90576)
+		v1 = v3<<3 + i32(90640)
 		{
 			{
-				t57 := int32(load32(mem, uint64(uint32(i32(0)))+90536))
+				t57 := int32(load32(mem, uint64(uint32(i32(0)))+90600))
 				v4 = t57
 				t58 := v4
 				v3 = i32_shl(i32(1), v3)
 				if t58&v3 != 0 {
 					goto l27
 				}
-				store32(mem, uint64(uint32(i32(0)))+90536, uint32(v4|v3))
+				store32(mem, uint64(uint32(i32(0)))+90600, uint32(v4|v3))
 				v3 = v1
 				goto l28
 			}
@@ -104948,9 +104988,9 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 	l29:
 		store64(mem, uint64(uint32(v0))+16, uint64(i64(0)))
 		store32(mem, uint32(v0+i32(28)), uint32(v3))
-		v4 = v3<<2 + i32(90840)
+		v4 = v3<<2 + i32(90904)
 		{
-			t63 := int32(load32(mem, uint64(uint32(i32(0)))+90540))
+			t63 := int32(load32(mem, uint64(uint32(i32(0)))+90604))
 			v6 = t63
 			t64 := v6
 			v2 = i32_shl(i32(1), v3)
@@ -104958,7 +104998,7 @@ func (m *Module) _dispose_chunk(v0, v1 int32) {
 				goto l30
 			}
 			store32(mem, uint32(v4), uint32(v0))
-			store32(mem, uint64(uint32(i32(0)))+90540, uint32(v6|v2))
+			store32(mem, uint64(uint32(i32(0)))+90604, uint32(v6|v2))
 			store32(mem, uint32(v0+i32(24)), uint32(v4))
 			store32(mem, uint64(uint32(v0))+8, uint32(v0))
 			store32(mem, uint64(uint32(v0))+12, uint32(v0))
@@ -105024,7 +105064,7 @@ func (m *Module) _read(v0, v1, v2 int32) int32 {
 			if v0 == i32(76) {
 				p2 = i32(8)
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(p2))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(p2))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105040,7 +105080,7 @@ func (m *Module) _close(v0 int32) int32 {
 	t0 := m.___wasi_fd_close(v0)
 	v0 = t0
 	if v0 != 0 {
-		store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(v0))
+		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(v0))
 		return i32(-1)
 	}
 	return i32(0)
@@ -105061,7 +105101,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 			if v0 == 0 {
 				goto l0
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(v0))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v0))
 			v0 = i32(-1)
 			goto l1
 		}
@@ -105117,7 +105157,7 @@ func (m *Module) _fstat(v0, v1 int32) int32 {
 		if uint32(v9&i32(255)) > uint32(i32(6)) {
 			goto l1
 		}
-		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85212))))
+		t20 := int32(load32(mem, uint32(v9<<24>>24<<2+i32(85276))))
 		store32(mem, uint32(v1+i32(24)), uint32(t20))
 	}
 l1:
@@ -105138,7 +105178,7 @@ func (m *Module) _sbrk(v0 int32) int32 {
 			if v0 != i32(-1) {
 				return v0 << 16
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(i32(48)))
+			store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(48)))
 			return i32(-1)
 		}
 	l1:
@@ -105164,13 +105204,13 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			goto l0
 		}
 		{
-			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
+			t0 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
 			v2 = t0
-			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91044))
+			t1 := int32(load32(mem, uint64(uint32(i32(0)))+91108))
 			if v2 != t1 {
 				goto l7
 			}
-			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+			t2 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
 			v3 = t2
 			{
 				p3 := i32(4)
@@ -105190,8 +105230,8 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			t5 := m._memcpy(v5, v3, v2<<3)
 			mem = m.memory
 			v2 = t5
-			store32(mem, uint64(uint32(i32(0)))+91044, uint32(v4))
-			store32(mem, uint64(uint32(i32(0)))+91040, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91108, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91104, uint32(v2))
 			m._free(v3)
 			mem = m.memory
 			m._assert_invariants()
@@ -105227,10 +105267,10 @@ func (m *Module) _internal_register_preopened_fd(v0, v1 int32) int32 {
 			mem = m.memory
 			v2 = t8
 			if v2 != 0 {
-				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
+				t9 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
 				v1 = t9
-				store32(mem, uint64(uint32(i32(0)))+91036, uint32(v1+i32(1)))
-				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+				store32(mem, uint64(uint32(i32(0)))+91100, uint32(v1+i32(1)))
+				t10 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
 				v1 = t10 + v1<<3
 				store32(mem, uint64(uint32(v1))+4, uint32(v0))
 				store32(mem, uint32(v1), uint32(v2))
@@ -105248,15 +105288,15 @@ func (m *Module) _assert_invariants() {
 	var v0, v1, v2 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
 		v0 = t0
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91044))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91108))
 		t2 := v0
 		v1 = t1
 		if uint32(t2) > uint32(v1) {
 			goto l0
 		}
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
 		v2 = t3
 		if v1 == 0 {
 			goto l1
@@ -105339,12 +105379,12 @@ l0:
 	}
 	v4 = i32(0)
 	{
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91036))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91100))
 		v5 = t1
 		if v5 == 0 {
 			goto l1
 		}
-		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91040))
+		t2 := int32(load32(mem, uint64(uint32(i32(0)))+91104))
 		v6 = t2
 		v7 = i32(-1)
 	l8:
@@ -105428,7 +105468,7 @@ l0:
 				}
 			}
 			t13 := v2
-			p12 := i32(65718)
+			p12 := i32(65776)
 			if v3 != 0 {
 				p12 = v0
 			}
@@ -105437,7 +105477,7 @@ l0:
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(44)))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(44)))
 	return i32(-1)
 }
 func (m *Module) ___wasilibc_populate_preopens() {
@@ -105514,7 +105554,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 				goto l2
 			}
 		l0:
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 			v4 = i32(-1)
 			goto l3
 		l1:
@@ -105537,7 +105577,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v4 == 0 {
 				goto l4
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(v4))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v4))
 			v4 = i32(-1)
 			goto l3
 		}
@@ -105556,7 +105596,7 @@ func (m *Module) ___wasilibc_nocwd_openat_nomode(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l5
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
 			goto l3
 		}
 	l5:
@@ -105577,13 +105617,13 @@ func (m *Module) _open(v0, v1, v2 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91048), i32(91052), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v3+i32(12), i32(91112), i32(91116), i32(1))
 			v4 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91052))
-		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91048), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91116))
+		t3 := m.___wasilibc_find_relpath(v0, v3+i32(12), i32(91112), t2)
 		v4 = t3
 	}
 l1:
@@ -105592,10 +105632,10 @@ l1:
 		if v4 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91048))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91112))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v4, t4, v1)
 		v0 = t5
 	}
@@ -105613,13 +105653,13 @@ func (m *Module) ___wasilibc_open_nomode(v0, v1 int32) int32 {
 			if i32(0) == 0 {
 				goto l0
 			}
-			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91048), i32(91052), i32(1))
+			t1 := _undefined_weak___wasilibc_find_relpath_alloc_o6k3e9(v0, v2+i32(12), i32(91112), i32(91116), i32(1))
 			v3 = t1
 			goto l1
 		}
 	l0:
-		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91052))
-		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91048), t2)
+		t2 := int32(load32(m.memory, uint64(uint32(i32(0)))+91116))
+		t3 := m.___wasilibc_find_relpath(v0, v2+i32(12), i32(91112), t2)
 		v3 = t3
 	}
 l1:
@@ -105628,10 +105668,10 @@ l1:
 		if v3 != i32(-1) {
 			goto l2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(i32(76)))
+		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(76)))
 		goto l3
 	l2:
-		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91048))
+		t4 := int32(load32(m.memory, uint64(uint32(i32(0)))+91112))
 		t5 := m.___wasilibc_nocwd_openat_nomode(v3, t4, v1)
 		v0 = t5
 	}
@@ -105696,7 +105736,7 @@ func (m *Module) ___wasi_proc_exit(v0 int32) {
 	panic("unreachable")
 }
 func (m *Module) ___wasilibc_ensure_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88080))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
 	if t0 != i32(-1) {
 		return
 	}
@@ -105718,7 +105758,7 @@ func (m *Module) ___wasilibc_initialize_environ() {
 			if v1 != 0 {
 				goto l1
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+88080, uint32(i32(91056)))
+			store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(i32(91120)))
 			goto l2
 		}
 	l1:
@@ -105755,43 +105795,43 @@ l0:
 	m.__Exit(i32(71))
 	panic("unreachable")
 l5:
-	store32(m.memory, uint64(uint32(i32(0)))+88080, uint32(v1))
+	store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(v1))
 l2:
 	m.___stack_pointer = v0 + i32(16)
 }
 func (m *Module) ___wasilibc_deinitialize_environ() {
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88080))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
 	if t0 == i32(-1) {
 		return
 	}
 	_ = m._clearenv()
-	store32(m.memory, uint64(uint32(i32(0)))+88080, uint32(i32(-1)))
+	store32(m.memory, uint64(uint32(i32(0)))+88144, uint32(i32(-1)))
 }
 func (m *Module) ___wasilibc_get_environ() int32 {
 	m.___wasilibc_ensure_environ()
-	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88080))
+	t0 := int32(load32(m.memory, uint64(uint32(i32(0)))+88144))
 	return t0
 }
 func (m *Module) _strerror(v0 int32) int32 {
 	var v1 int32
 	mem := m.memory
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91084))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91148))
 		v1 = t0
 		if v1 != 0 {
 			goto l0
 		}
-		v1 = i32(91060)
-		store32(mem, uint64(uint32(i32(0)))+91084, uint32(i32(91060)))
+		v1 = i32(91124)
+		store32(mem, uint64(uint32(i32(0)))+91148, uint32(i32(91124)))
 	}
 l0:
 	p1 := v0
 	if uint32(v0) > uint32(i32(76)) {
 		p1 = i32(0)
 	}
-	t2 := int32(load16(mem, uint32(p1<<1+i32(86800))))
+	t2 := int32(load16(mem, uint32(p1<<1+i32(86864))))
 	t3 := int32(load32(mem, uint64(uint32(v1))+20))
-	t4 := ___lctrans(t2+i32(85240), t3)
+	t4 := ___lctrans(t2+i32(85304), t3)
 	return t4
 }
 func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
@@ -106002,7 +106042,7 @@ func (m *Module) _inet_pton(v0, v1, v2 int32) int32 {
 		v4 = p41
 		goto l3
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(5)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(5)))
 		goto l3
 	case 1:
 		{
@@ -106428,9 +106468,9 @@ func (m *Module) _clearenv() int32 {
 	var v0, v1 int32
 	m.___wasilibc_ensure_environ()
 	mem := m.memory
-	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88080))
+	t0 := int32(load32(mem, uint64(uint32(i32(0)))+88144))
 	v0 = t0
-	store32(mem, uint64(uint32(i32(0)))+88080, uint32(i32(0)))
+	store32(mem, uint64(uint32(i32(0)))+88144, uint32(i32(0)))
 	{
 		if v0 == 0 {
 			goto l0
@@ -106470,7 +106510,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 				if t1 != 0 {
 					goto l1
 				}
-				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88080))
+				t2 := int32(load32(mem, uint64(uint32(i32(0)))+88144))
 				v3 = t2
 				if v3 == 0 {
 					goto l1
@@ -106513,7 +106553,7 @@ func (m *Module) _getenv(v0 int32) int32 {
 		return i32(0)
 	}
 }
-func fn1171(v0 int32) {
+func fn1179(v0 int32) {
 }
 func (m *Module) _fclose(v0 int32) int32 {
 	var v1, v2, v3, v4, v5 int32
@@ -106529,7 +106569,7 @@ func (m *Module) _fclose(v0 int32) int32 {
 		if t3&i32(1) != 0 {
 			goto l0
 		}
-		fn1171(v0)
+		fn1179(v0)
 		mem = m.memory
 		t4 := ___ofl_lock()
 		mem = m.memory
@@ -106611,22 +106651,22 @@ func (m *Module) _fflush(v0 int32) int32 {
 	}
 	v1 = i32(0)
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91152))
 		if t0 == 0 {
 			goto l1
 		}
-		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91088))
+		t1 := int32(load32(mem, uint64(uint32(i32(0)))+91152))
 		t2 := m._fflush(t1)
 		mem = m.memory
 		v1 = t2
 	}
 l1:
 	{
-		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88200))
+		t3 := int32(load32(mem, uint64(uint32(i32(0)))+88264))
 		if t3 == 0 {
 			goto l2
 		}
-		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88200))
+		t4 := int32(load32(mem, uint64(uint32(i32(0)))+88264))
 		t5 := m._fflush(t4)
 		mem = m.memory
 		v1 = t5 | v1
@@ -106941,7 +106981,7 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			v1 = v1 | i32(0x14000000)
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(v1))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(v1))
 		goto l6
 	case 3:
 		store32(mem, uint64(uint32(v3))+8, uint32(v2+i32(4)))
@@ -106951,14 +106991,14 @@ func (m *Module) _fcntl(v0, v1, v2 int32) int32 {
 			mem = m.memory
 			v1 = t5
 			if v1 != 0 {
-				store32(mem, uint64(uint32(i32(0)))+91032, uint32(v1))
+				store32(mem, uint64(uint32(i32(0)))+91096, uint32(v1))
 				goto l6
 			}
 			v1 = i32(0)
 			goto l0
 		}
 	default:
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 	}
 l6:
 	v1 = i32(-1)
@@ -106993,7 +107033,7 @@ func (m *Module) ___isatty(v0 int32) int32 {
 	}
 l0:
 	v2 = i32(0)
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(v0))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(v0))
 l1:
 	m.___stack_pointer = v1 + i32(32)
 	return v2
@@ -107014,7 +107054,7 @@ func (m *Module) ___lseek(v0 int32, v1 int64, v2 int32) int64 {
 			if v0 == i32(76) {
 				p2 = i32(70)
 			}
-			store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(p2))
+			store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(p2))
 			v1 = i64(-1)
 			goto l1
 		}
@@ -107042,7 +107082,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107052,7 +107092,7 @@ func (m *Module) _writev(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107182,7 +107222,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 		if v2 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		goto l1
 	l0:
 		{
@@ -107192,7 +107232,7 @@ func (m *Module) _readv(v0, v1, v2 int32) int32 {
 			if v2 == 0 {
 				goto l2
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(v2))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(v2))
 			v4 = i32(-1)
 			goto l1
 		}
@@ -107308,13 +107348,13 @@ func (m *Module) ___fdopen(v0, v1 int32) int32 {
 		{
 			t1 := int32(int8(mem[uint32(v1)]))
 			v3 = t1
-			t2 := m._memchr(i32(51832), v3, i32(4))
+			t2 := m._memchr(i32(51890), v3, i32(4))
 			mem = m.memory
 			if t2 != 0 {
 				goto l0
 			}
 			v4 = i32(0)
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 			goto l1
 		}
 	l0:
@@ -107413,7 +107453,7 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 	var v2 int32
 	{
 		t0 := int32(int8(m.memory[uint32(v1)]))
-		t1 := m._memchr(i32(51832), t0, i32(4))
+		t1 := m._memchr(i32(51890), t0, i32(4))
 		if t1 != 0 {
 			v2 = i32(0)
 			{
@@ -107434,12 +107474,12 @@ func (m *Module) _fopen(v0, v1 int32) int32 {
 		l1:
 			return v2
 		}
-		store32(m.memory, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(m.memory, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		return i32(0)
 	}
 }
 func ___ofl_lock() int32 {
-	return i32(91092)
+	return i32(91156)
 }
 func ___ofl_unlock() {
 }
@@ -108272,7 +108312,7 @@ l7:
 					goto l14
 				}
 				v1 = v1 + i32(1)
-				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(86895))])
+				t44 := int32(mem[uint32(v20+v25*i32(58)+i32(86959))])
 				v20 = t44
 				if uint32(v20+i32(-1)) < uint32(i32(8)) {
 					goto l43
@@ -109203,7 +109243,7 @@ l7:
 															if t272&i32(32) != 0 {
 																goto l181
 															}
-															_ = m.___fwritex(i32(65718), i32(1), v0)
+															_ = m.___fwritex(i32(65776), i32(1), v0)
 															mem = m.memory
 														}
 													l181:
@@ -109374,7 +109414,7 @@ l7:
 															if t294&i32(32) != 0 {
 																goto l197
 															}
-															_ = m.___fwritex(i32(65718), i32(1), v0)
+															_ = m.___fwritex(i32(65776), i32(1), v0)
 															mem = m.memory
 														}
 													l197:
@@ -109532,11 +109572,11 @@ l7:
 													goto l112
 												}
 												v20 = v31 & i32(32)
-												p137 := i32(54703)
+												p137 := i32(54761)
 												if v20 != 0 {
 													p137 = i32(41193)
 												}
-												p138 := i32(56491)
+												p138 := i32(56549)
 												if v20 != 0 {
 													p138 = i32(43233)
 												}
@@ -109622,7 +109662,7 @@ l7:
 										v20 = v17
 										goto l83
 									case 44:
-										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91032))
+										t84 := int32(load32(mem, uint64(uint32(i32(0)))+91096))
 										t85 := m._strerror(t84)
 										mem = m.memory
 										v21 = t85
@@ -109692,7 +109732,7 @@ l7:
 											l72:
 												{
 													v21 = v21 + i32(-1)
-													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(87424))])
+													t60 := int32(mem[uint32(int32(v33)&i32(15)+i32(87488))])
 													mem[uint32(v21)] = byte(t60 | v25)
 													var p61 int32
 													if uint64(v33) > uint64(i64(15)) {
@@ -109878,7 +109918,7 @@ l7:
 						l60:
 							t86 := int32(load32(mem, uint64(uint32(v5))+56))
 							v20 = t86
-							p87 := i32(66336)
+							p87 := i32(66394)
 							if v20 != 0 {
 								p87 = v20
 							}
@@ -110321,7 +110361,7 @@ l7:
 			goto l7
 		}
 	l14:
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		goto l90
 	l119:
 		v23 = v38 + v31<<26>>31&i32(9)
@@ -110432,7 +110472,7 @@ l7:
 		l234:
 			v21 = i32(-0x80000000)
 		l235:
-			t364 := int32(mem[uint32(v21+i32(87424))])
+			t364 := int32(mem[uint32(v21+i32(87488))])
 			mem[uint32(v20)] = byte(t364 | v22)
 			v35 = float64(float64(v35-float64(v21)) * float64(16))
 			v21 = v20 + i32(1)
@@ -110697,7 +110737,7 @@ l206:
 		goto l7
 	}
 l0:
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(61)))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(61)))
 l90:
 	v19 = i32(-1)
 l21:
@@ -110904,7 +110944,7 @@ l0:
 	m.___stack_pointer = v5 + i32(256)
 }
 func (m *Module) _long_double_not_supported() {
-	_ = m._fputs(i32(74721), i32(88088))
+	_ = m._fputs(i32(74779), i32(88152))
 	_abort()
 	panic("unreachable")
 }
@@ -110939,7 +110979,7 @@ func (m *Module) _vsnprintf(v0, v1, v2, v3 int32) int32 {
 		if v1 > i32(-1) {
 			goto l0
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(61)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(61)))
 		goto l1
 	l0:
 		mem[uint32(v0)] = byte(i32(0))
@@ -111234,7 +111274,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						}
 					l13:
 						v1 = i32(16)
-						t18 := int32(mem[uint32(v5+i32(87441))])
+						t18 := int32(mem[uint32(v5+i32(87505))])
 						if uint32(t18) < uint32(i32(16)) {
 							goto l14
 						}
@@ -111270,7 +111310,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 						p22 = v1
 					}
 					v1 = p22
-					t23 := int32(mem[uint32(v5+i32(87441))])
+					t23 := int32(mem[uint32(v5+i32(87505))])
 					if uint32(v1) > uint32(t23) {
 						goto l18
 					}
@@ -111286,7 +111326,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l19:
 					m.___shlim(v0, i64(0))
 					mem = m.memory
-					store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 					goto l17
 				}
 			l18:
@@ -111375,7 +111415,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				v1 = i32(10)
 				goto l29
 			l0:
-				store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+				store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 				v3 = i64(0)
 				goto l17
 			l25:
@@ -111390,7 +111430,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 				v7 = i64(0)
 				{
-					t35 := int32(mem[uint32(v5+i32(87441))])
+					t35 := int32(mem[uint32(v5+i32(87505))])
 					t36 := v1
 					v10 = t35
 					if uint32(t36) <= uint32(v10) {
@@ -111420,7 +111460,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l34:
 					v2 = v10 + v2
 					{
-						t41 := int32(mem[uint32(v5+i32(87441))])
+						t41 := int32(mem[uint32(v5+i32(87505))])
 						t42 := v1
 						v10 = t41
 						if uint32(t42) <= uint32(v10) {
@@ -111466,7 +111506,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l38:
 					v7 = v9 + v11
-					t48 := int32(mem[uint32(v5+i32(87441))])
+					t48 := int32(mem[uint32(v5+i32(87505))])
 					t49 := v1
 					v10 = t48
 					if uint32(t49) <= uint32(v10) {
@@ -111481,11 +111521,11 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					goto l39
 				}
 			l31:
-				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(87697))]))
+				t51 := int32(int8(mem[uint32(int32(uint32(v1*i32(23))>>5)&i32(7)+i32(87761))]))
 				v12 = t51
 				v7 = i64(0)
 				{
-					t52 := int32(mem[uint32(v5+i32(87441))])
+					t52 := int32(mem[uint32(v5+i32(87505))])
 					t53 := v1
 					v2 = t52
 					if uint32(t53) <= uint32(v2) {
@@ -111515,7 +111555,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				l42:
 					v10 = v2 | v10
 					{
-						t58 := int32(mem[uint32(v5+i32(87441))])
+						t58 := int32(mem[uint32(v5+i32(87505))])
 						t59 := v1
 						v2 = t58
 						if uint32(t59) <= uint32(v2) {
@@ -111561,7 +111601,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					}
 				l46:
 					v7 = v7 | v8
-					t64 := int32(mem[uint32(v5+i32(87441))])
+					t64 := int32(mem[uint32(v5+i32(87505))])
 					t65 := v1
 					v2 = t64
 					if uint32(t65) <= uint32(v2) {
@@ -111573,7 +111613,7 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 				}
 			}
 		l29:
-			t66 := int32(mem[uint32(v5+i32(87441))])
+			t66 := int32(mem[uint32(v5+i32(87505))])
 			if uint32(v1) <= uint32(t66) {
 				goto l30
 			}
@@ -111598,12 +111638,12 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 					v5 = t70
 				}
 			l49:
-				t71 := int32(mem[uint32(v5+i32(87441))])
+				t71 := int32(mem[uint32(v5+i32(87505))])
 				if uint32(v1) > uint32(t71) {
 					goto l50
 				}
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 			p72 := i32(0)
 			if v3&i64(1) == 0 {
 				p72 = v6
@@ -111630,14 +111670,14 @@ func (m *Module) ___intscan(v0, v1, v2 int32, v3 int64) int64 {
 		if v6 != 0 {
 			goto l53
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 		v3 = v3 + i64(-1)
 		goto l17
 	l53:
 		if uint64(v7) <= uint64(v3) {
 			goto l52
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 		goto l17
 	l52:
 		t75 := v7
@@ -111855,7 +111895,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 					}
 				l48:
 					if v2 == 0 {
-						store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+						store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 						m.___shlim(v0, i64(0))
 						mem = m.memory
 						goto l2
@@ -112163,7 +112203,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			store32(mem, uint32(v8), uint32(t70+i32(-1)))
 		}
 	l58:
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		goto l2
@@ -112482,7 +112522,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 			goto l89
 		}
 	l88:
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(28)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(28)))
 		m.___shlim(v0, i64(0))
 		mem = m.memory
 		v7 = float64(0)
@@ -112520,14 +112560,14 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 		if v12 <= int64(uint32(v4/i32(-2))) {
 			goto l93
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		goto l2
 	l93:
 		if v12 >= int64(v4+i32(-106)) {
 			goto l94
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 		v7 = float64(float64(float64(v9)*float64(0x1p-1022)) * float64(0x1p-1022))
 		goto l2
 	l94:
@@ -112596,12 +112636,12 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 						goto l102
 					}
 				l105:
-					t119 := int32(load32(mem, uint32(v16<<2+i32(87672))))
+					t119 := int32(load32(mem, uint32(v16<<2+i32(87736))))
 					v7 = float64(float64(float64(v9)*float64(uint32(v0))) * float64(t119))
 					goto l2
 				}
 				t116 := int32(load32(mem, uint32(v3)))
-				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(87712))))
+				t117 := int32(load32(mem, uint32((i32(8)-v16)<<2+i32(87776))))
 				v7 = float64(float64(float64(v9)*float64(uint32(t116))) / float64(t117))
 				goto l2
 			}
@@ -112649,7 +112689,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				v1 = i32(0)
 				goto l110
 			l109:
-				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(87712))))
+				t124 := int32(load32(mem, uint32((i32(8)-v21)<<2+i32(87776))))
 				v6 = t124
 				t125 := i32_div_s(i32(1000000000), v6)
 				v17 = t125
@@ -113049,7 +113089,7 @@ func (m *Module) ___floatscan(v0, v1, v2 int32) float64 {
 				}
 			}
 		l141:
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 		}
 	l140:
 		t187 := _scalbn(v24, v0)
@@ -113340,7 +113380,7 @@ l15:
 			v9 = p35<<2 + v17 + i64(-32)
 			if v9 <= int64(uint32(i32(0)-v2)) {
 				if v9 < int64(v2+i32(-106)) {
-					store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 					return float64(float64(float64(v3)*float64(0x1p-1022)) * float64(0x1p-1022))
 				}
 				if v12 < i32(0) {
@@ -113420,14 +113460,14 @@ l15:
 					if v11 != float64(0) {
 						goto l44
 					}
-					store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+					store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 				}
 			l44:
 				t51 := _scalbn(v11, int32(v9))
 				mem = m.memory
 				return t51
 			}
-			store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(68)))
+			store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(68)))
 			return float64(float64(float64(v3)*float64(0x1.fffffffffffffp+1023)) * float64(0x1.fffffffffffffp+1023))
 		}
 		return float64(float64(v3) * float64(0))
@@ -114167,7 +114207,7 @@ l118:
 									store64(mem, uint32(v12), math.Float64bits(v20))
 									goto l54
 								case 2:
-									m.fn1214()
+									m.fn1222()
 									mem = m.memory
 									panic("unreachable")
 								}
@@ -114703,8 +114743,8 @@ l3:
 	m.___stack_pointer = v3 + i32(304)
 	return v6
 }
-func (m *Module) fn1214() {
-	_ = m._fputs(i32(74721), i32(88088))
+func (m *Module) fn1222() {
+	_ = m._fputs(i32(74779), i32(88152))
 	_abort()
 	panic("unreachable")
 }
@@ -117308,11 +117348,11 @@ l2:
 	m.___stack_pointer = v2 + i32(1056)
 	return v8
 }
-func fn1247(v0, v1 int32) int32 {
+func fn1255(v0, v1 int32) int32 {
 	return v0
 }
 func ___lctrans(v0, v1 int32) int32 {
-	t0 := fn1247(v0, v1)
+	t0 := fn1255(v0, v1)
 	return t0
 }
 func (m *Module) _strtod(v0, v1 int32) float64 {
@@ -117403,7 +117443,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 	var v4, v5, v6, v7 int32
 	t0 := m.___stack_pointer
 	v4 = t0 - i32(16)
-	p1 := i32(91104)
+	p1 := i32(91168)
 	if v3 != 0 {
 		p1 = v3
 	}
@@ -117452,7 +117492,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			}
 		l5:
 			{
-				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91060))
+				t6 := int32(load32(mem, uint64(uint32(i32(0)))+91124))
 				if t6 != 0 {
 					goto l6
 				}
@@ -117464,7 +117504,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 			if uint32(v3) > uint32(i32(50)) {
 				goto l1
 			}
-			t7 := int32(load32(mem, uint32(v3<<2+i32(87744))))
+			t7 := int32(load32(mem, uint32(v3<<2+i32(87808))))
 			v3 = t7
 			v7 = v2 + i32(-1)
 			if v7 == 0 {
@@ -117504,7 +117544,7 @@ func (m *Module) _mbrtowc(v0, v1, v2, v3 int32) int32 {
 		}
 	}
 l1:
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
 	store32(mem, uint32(v5), uint32(i32(0)))
 	v6 = i32(-1)
 l2:
@@ -117538,7 +117578,7 @@ func (m *Module) _wcrtomb(v0, v1, v2 int32) int32 {
 	return i32(1)
 l1:
 	{
-		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91060))
+		t0 := int32(load32(mem, uint64(uint32(i32(0)))+91124))
 		if t0 != 0 {
 			goto l2
 		}
@@ -117546,7 +117586,7 @@ l1:
 			mem[uint32(v0)] = byte(v1)
 			return i32(1)
 		}
-		store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(25)))
+		store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
 		goto l4
 	}
 l2:
@@ -117578,7 +117618,7 @@ l7:
 	mem[uint64(uint32(v0))+1] = byte(int32(uint32(v1)>>12)&i32(63) | i32(128))
 	return i32(4)
 l8:
-	store32(mem, uint64(uint32(i32(0)))+91032, uint32(i32(25)))
+	store32(mem, uint64(uint32(i32(0)))+91096, uint32(i32(25)))
 l4:
 	v3 = i32(-1)
 l0:
@@ -118043,4 +118083,4 @@ func table_init[T1, T2, T3 int | int32 | int64](tab, elems []any, dest T1, src T
 	copy(tab[x:y:len(tab)], elems[z:w:len(elems)])
 }
 
-const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00e312fa76cc1f379048eda902bb0473d40dd7dcbe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x004d2339b733401efb17c62588ce1c66651970ca5c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0071238cba2ab00e7b74bd5394c44f70fd2c8d6983\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00c4d79b7541ac8bbc870791f0f2239309564756f2\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\xe9\xa4\x00\x00\x01\x00\x00\x00\xccx\x00\x00?\x00\x00\x00\xe0\x9b\x00\x00@\x00\x00\x00\xb2g\x00\x009\x00\x00\x00\f\x85\x00\x00:\x00\x00\x00\xa2\"\x01\x00;\x00\x00\x00\x9c\xc5\x00\x00<\x00\x00\x00\xef\xb7\x00\x00=\x00\x00\x00V\xa0\x00\x00>\x00\x00\x00\x92u\x00\x001\x00\x00\x00\xb3\xa8\x00\x002\x00\x00\x00Ѣ\x00\x00!\x00\x00\x00T}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00e\"\x01\x00\x19\x00\x00\x00i\xd5\x00\x00\x1b\x00\x00\x00\xb6\xc6\x00\x00$\x00\x00\x00i\x95\x00\x00%\x00\x00\x00{v\x00\x00&\x00\x00\x00W\x96\x00\x006\x00\x00\x00\x19\xb8\x00\x007\x00\x00\x00g\xa0\x00\x004\x00\x00\x00q\xa0\x00\x003\x00\x00\x00E\xa0\x00\x005\x00\x00\x00\xd6\xca\x00\x00\x1e\x00\x00\x00͗\x00\x00 \x00\x00\x00ss\x00\x00\"\x00\x00\x00n\x96\x00\x00#\x00\x00\x00\x81f\x00\x00\n\x00\x00\x00>\xa9\x00\x00\a\x00\x00\x00dm\x00\x00\v\x00\x00\x00\xd8\xe9\x00\x00\f\x00\x00\x00\x86\xab\x00\x00\r\x00\x00\x00T\xab\x00\x00\r\x00\x00\x00\xbd\xe5\x00\x00\x0e\x00\x00\x00\r\x8e\x00\x00\x0e\x00\x00\x00\xc9\xe4\x00\x00\x0f\x00\x00\x00\\\xc5\x00\x00\x0f\x00\x00\x00\x9df\x00\x008\x00\x00\x00\xe6\x93\x00\x00\t\x00\x00\x00\x02s\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00]\xc3\x00\x00\x02\x00\x00\x00J\xc3\x00\x00\x02\x00\x00\x00}\xb7\x00\x00\x03\x00\x00\x00M\xc6\x00\x00\x04\x00\x00\x006\xb8\x00\x00\x05\x00\x00\x00\x19l\x00\x00\x05\x00\x00\x00C\x81\x00\x00\x06\x00\x00\x00\xa7\xc4\x00\x00\x10\x00\x00\x00\x8c\xc2\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbbm\x00\x00\x01\x00\x00\x00M\xa3\x00\x00\xddp\x00\x00\x00\x00\x00\x00\rr\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x02\xa3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x19q\x00\x00ݫ\x00\x00\x00\x00\x00\x00\xcc\xc2\x00\x00\x9c\xd6\x00\x00\x00\x00\x00\x00d\xaa\x00\x00W\xd8\x00\x00\x00\x00\x00\x00p\xc3\x00\x00\xd4\xd6\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\xa5\xb4\x00\x00\v\x00\x00\x00;m\x00\x00?\x00\x00\x00\x16m\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x87\xa3\x00\x00\x02\x98\x00\x00[\xfd\x00\x00\b\x00\x00\x00R\xa4\x00\x00\x02\x98\x00\x00\x04\x00\x01\x00\x10\x00\x00\x00\xee\xa3\x00\x00\x02\x98\x00\x00\xb9\xfd\x00\x00\x18\x00\x00\x00s\xa3\x00\x00\x02\x98\x00\x00\xda\xfe\x00\x00 \x00\x00\x00:\xa4\x00\x00\x02\x98\x00\x00^\xfe\x00\x00(\x00\x00\x00ڣ\x00\x00\x02\x98\x00\x00\xf9\xfe\x00\x000\x00\x00\x00ã\x00\x00\x02\x98\x00\x00\xf6\xfc\x00\x008\x00\x00\x00\xabr\x00\x00[\xb8\x00\x00\x90\xfd\x00\x00@\x00\x00\x00Fw\x00\x00[\xb8\x00\x00\xb2\xff\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x80-\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\xbf\x00\x00\x1c\xd5\x00\x00Ui\x00\x00`i\x00\x00\x14\x1f\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00$\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00X \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\x90\x1e\x00\x00')\x00\x00\x1c)\x00\x00\x8d\x97\x00\x00\xe3\xe9\x00\x00\xff\xe8\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xa5\x00\x00r$\x01\x00\x00\x00\x00\x00Ȣ\x00\x00`\xc2\x00\x00\x00\x00\x00\x00Ȣ\x00\x00\xf1\x97\x00\x00\x01\x00\x00\x00Ȣ\x00\x00\xef\xb4\x00\x00\x01\x00\x00\x00Ȣ\x00\x00@}\x00\x00\x01\x00\x00\x00\x8d\x97\x00\x00\xa4\x84\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00?\xd3\x00\x00\x15\x00\x00\x00\x16\xdb\x00\x00\x17\x00\x00\x00}\xd6\x00\x00\x19\x00\x00\x00\xef\xda\x00\x00\x19\x00\x00\x00\r\xcd\x00\x00\x1f\x00\x00\x00\x9b\xd5\x00\x00\x1f\x00\x00\x00\x87\xdc\x00\x00'\x00\x00\x00\xa3\xdc\x00\x00)\x00\x00\x00\x84\xd6\x00\x00*\x00\x00\x00\x1e\xd4\x00\x00+\x00\x00\x00\x13\xd3\x00\x00/\x00\x00\x00%\xe3\x00\x000\x00\x00\x00\a\xdb\x00\x00-\x00\x00\x00\xa6\xd5\x00\x00-\x00\x00\x00\x8f\xd5\x00\x00-\x00\x00\x00\xaf\xdc\x00\x00,\x00\x00\x00\x15\xbf\x00\x00\x1c\x00\x00\x00s\xba\x00\x00\x13\x00\x00\x00(w\x00\x00\x14\x00\x00\x00+\xbc\x00\x00\x16\x00\x00\x00`s\x00\x00\x18\x00\x00\x00\x16\xbc\x00\x00\x18\x00\x00\x00w\xa8\x00\x00(\x00\x00\x00?\xba\x00\x00.\x00\x00\x00\x9b\xb8\x00\x00\x1d\x00\x00\x00\x93g\x00\x000\x00\x00\x00|\x9d\x00\x00-\x00\x00\x00N\xba\x00\x00-\x00\x00\x00\r\xba\x00\x00-\x00\x00\x00\xee\x8d\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x8d\xa2\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x93\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xc3\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Rs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\xc6\x00\x00\xf3\xac\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xc3\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x93\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00\xc3\xc6\x00\x00\x00\x00\x00\x00\x93\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00ߡ\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x93\xb8\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\xa3\xa0\x00\x00\xed\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\xae\x00\x00\xa6\xe8\x00\x00\xa05\x01\x00\x18\x00\x00\x001\xea\x00\x00\xe1\xbb\x00\x00\x006\x01\x00\x0e\x00\x00\x00\xa9;\x00\x00}\xe8\x00\x0086\x01\x00!\x00\x00\x002)\x00\x00\x1c\xc8\x00\x00\xbc6\x01\x00\n\x00\x00\x00\xc1C\x00\x00\xf3\xc7\x00\x00\xe46\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\xb8\xbb\x00\x00\x1c7\x01\x00\x02\x00\x00\x00\x9a\x1e\x00\x00\x83\xe7\x00\x00$7\x01\x00\r\x00\x00\x00N\x16\x01\x00+\xe8\x00\x00X7\x01\x00\x1e\x00\x00\x00\x8b\x18\x00\x00&\xe9\x00\x00\xd07\x01\x00!\x00\x00\x00B:\x00\x00'\xc9\x00\x00T8\x01\x00\b\x00\x00\x00\xcb+\x00\x00\x02\xe8\x00\x00t8\x01\x00\v\x00\x00\x00\xe2\xec\x00\x00\xac\xe7\x00\x00\xa08\x01\x00\n\x00\x00\x000\x8e\x00\x00\xf1\xe9\x00\x00\xc88\x01\x00\x19\x00\x00\x00\x87-\x00\x00T\xe8\x00\x00,9\x01\x00J\x00\x00\x00=\n\x00\x00P\xc9\x00\x00T:\x01\x00S\x00\x00\x00+\xee\x00\x00\xd9\xe7\x00\x00\xa0;\x01\x00\x11\x00\x00\x00\xa5\xf1\x00\x00\x8f\xbb\x00\x00\xe4;\x01\x00(\x00\x00\x00\x06\xbd\x00\x00\xfc\xf0\x00\x00\x84<\x01\x00\x05\x00\x00\x00\x9c\x04\x01\x00O\xca\x00\x00\x98<\x01\x00\x0e\x00\x00\x00w&\x00\x00Z\xe7\x00\x00\xd0<\x01\x00\v\x00\x00\x00n!\x00\x00\xfe\xc8\x00\x00\xfc<\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd8\xfb\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xf9\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xc3\xf9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd5\xf9\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xcd\xf9\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xc8\xfc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xb5\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00}\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x06\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x8e\xfc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xa1\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xe1\xfb\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xf3\xfb\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00r$\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xf2|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ѝ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xfa\xc8\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\xff\xbc\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x8b\xa2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x14\xa0\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xaa\xaa\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x95\xa7\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00ҍ\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xab\xc8\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00Ai\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00\xe0A\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\xe5A\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x06\xd9\x00\x00B\xd9\x00\x00u\xa1\x00\x00\x06\xb4\x00\x00\xf6\xa0\x00\x00\xba\x96\x00\x00Iq\x00\x00\x82q\x00\x00\x17\xad\x00\x00xm\x00\x00\x00}\x00\x007g\x00\x00\xc9k\x00\x00\xa1\xe4\x00\x00\xa4\xab\x00\x00@\xb4\x00\x00\x1d\x9f\x00\x00\x83\xd8\x00\x00\xdaz\x00\x00\xf1\xb5\x00\x00-\xb6\x00\x00\xb9\xcd\x00\x00\xa2\xd9\x00\x00B\xd4\x00\x00r\x1e\x01\x00\f\x99\x00\x00&r\x00\x00\xc4\xd9\x00\x008\xda\x00\x00'\xda\x00\x00\xc9\xc6\x00\x00^\xc1\x00\x00\xe3f\x00\x00\x8e\x9b\x00\x00\xf8y\x00\x00lC\x00\x00\x0e\x97\x00\x00|\xca\x00\x00z\x96\x00\x00\x97\xa7\x00\x00zB\x00\x00\xd4\xf8\x00\x00\x00\x00\x00\x00%\xbf\x00\x00y\xd9\x00\x00]\xbf\x00\x00]\xbf\x00\x00]\xbf\x00\x00]\xbf\x00\x00_\x81\x00\x00_\x81\x00\x00\x1ch\x00\x00_\x81\x00\x00\xffg\x00\x00\xa8\x93\x00\x00˿\x00\x00\x87z\x00\x00\x8b\x95\x00\x00(\x99\x00\x00R\x1f\x01\x00_\x81\x00\x00k~\x00\x00\x04\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9et\x00\x00\xa9t\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x94\xb5\x00\x00\xe3\xca\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\xb5\x00\x00\xb2m\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00h\xb5\x00\x00/g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x83\xb5\x00\x00ӵ\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc5{\x00\x00\xa7\xa2\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\x8e\xf1\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9{\x00\x00\xab\xa2\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb4{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86{\x00\x00\tk\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe3\xb4\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xac\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00v\xf1\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00rp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\xdf\xe6\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x003{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00Q{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\x1d\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9dr\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x1d\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ki\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0\xbc\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00D\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\v\xa0\x00\x00:\xa9\x00\x00\xe7\xb7\x00\x00\x00\x00\x00\x00ӷ\x00\x00\xec\x1f\x01\x00\x16\xb9\x00\x00&\xb9\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00O~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcfy\x00\x00\xe7y\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004n\x00\x00֫\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ë\x00\x00\xba\x1f\x01\x00m\xa6\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00!\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xba\xa2\x00\x00֫\x00\x00\xb9\xac\x00\x00\x00\x00\x00\x00\xa0\xac\x00\x00\xcf\x1f\x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xb3\x8d\x00\x00ޤ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1c\x9d\x00\x00\x91}\x00\x00i\xac\x00\x00u\xa9\x00\x00:\xa9\x00\x00\v\xa0\x00\x00\xaa\xf9\x00\x00\xfa\xf0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xad\x00\x00B\xc3\x00\x00L\xc2\x00\x008\xa8\x00\x00\xf7\x8d\x00\x00mk\x00\x006\xb8\x00\x00\xd5\xc1\x00\x00B\xdc\x00\x00a\xe3\x00\x00\xba\xe3\x00\x00\x86\xe3\x00\x00\xfc\xcc\x00\x00+\xe3\x00\x00@\xe3\x00\x00t\xe3\x00\x008\xcd\x00\x00P\xe3\x00\x00&\xcd\x00\x00\xb3\xd5\x00\x00\x17\xe3\x00\x00\xee\xcc\x00\x00\x88\xd6\x00\x00\xf3\xda\x00\x00\v\xdb\x00\x00\xe5\xd6\x00\x00\xef\x15\x01\x00\u0605\x00\x00\xa7\x15\x01\x00\xab\xa0\x00\x00fy\x00\x00\f\xc4\x00\x00~\xc5\x00\x00o\xac\x00\x00&\xc2\x00\x00Ck\x00\x00\xbf\xaa\x00\x00\xa4\x99\x00\x00\xc2g\x00\x00\xbfB\x00\x00\x9an\x00\x00Ԥ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2u\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00ɷ\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xad\xb7\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\xa2\xb7\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xb9\xb7\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xaf\xa2\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00%k\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00I\xb5\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00D\xac\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00ʡ\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x87p\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00/\xa0\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00ti\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x008\xa0\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00}i\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x16k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xbar\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x8ai\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xc0\xbc\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xad\xb9\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00^~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00qz\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xfc|\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00W}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00}\xbb\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00d\xa1\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\tq\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xbe\xa4\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\xcd\xc1\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xc0i\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xb9\xba\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\xe2\xa0\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00\x01\xc5\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00Q\xc2\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\x0eq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00>w\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\r\xa8\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00\xe0c\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18X\x01\x00"
+const data0 = "\xfe\xff\x00\xff\xfe\x00\ufeff\x00»\x00\u202f\x00\u00ad\x00«\x00\u2029\x00\u2028\x00•\x00\u00a0\x00\u2060\x00\xe2\x80\x00\u3000\x00lacks the permission ~\x00,;\\()[]{}\x00-_.:/{}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown, came, others, history = string.format('%.0f', now)\nif ARGV[1] then\n  local key, may = ARGV[3], redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == ARGV[1] then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if ARGV[1] ~= '' then\n    local ttl = string.match(ARGV[1], ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, ARGV[1], ARGV[2]}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\nreturn {shown, came, others}\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nlocal due = tonumber(redis.pcall('GET', line .. ':on'))\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nlocal function wait_beside_readers()\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\n  local overdue = due and due < now\n  if overdue or not due then due = now + left + 1000 end\n  redis.call('PSETEX', line .. ':on', life, string.format('%.0f', due))\n  if is_reader(first_ticket(overdue)) then\n    call_readers(ARGV[1])\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  end\n  if tonumber(redis.call('ZSCORE', set, string.sub(ARGV[1], 1, 32)) or 0) > now then\n    redis.call('ZREM', line, ARGV[1])\n    return {1, ''}\n  end\n  return {0, string.format('%.0f %d 1', left, redis.call('ZRANK', line, ARGV[1]) or 0)}\nend\nif owner == 'redlock:shared' then return wait_beside_readers() end\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00local line = KEYS[2]\nlocal owner = redis.pcall('GET', KEYS[1])\nlocal left = redis.call('PTTL', KEYS[1])\nif type(owner) == 'table' then\n  if not string.find(owner.err, 'WRONGTYPE', 1, true) then return owner end\n  if left == -1 then return {0, '-1 0 1'} end\n  return {0, '-2 0 1'}\nend\nlocal life = math.max(redis.call('PTTL', line), math.max(left, 0) + ARGV[3])\nredis.call('PSETEX', KEYS[1] .. ':line:on', life, '')\nredis.call('ZADD', line, ARGV[2], ARGV[1])\nredis.call('PEXPIRE', line, life)\nif not owner then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    owner, left = string.sub(t, 1, 32), string.sub(t, 45, 48) + 0 break\n  end\nend\nend\nif owner == string.sub(ARGV[1], 1, 32) then\n  redis.call('ZREM', line, ARGV[1])\n  return {1, ''}\nend\nlocal foreign = owner and owner ~= 'redlock:shared' and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0\nreturn {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) .. ' ' .. foreign}\x00{redlock}\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal owner, kind = owner_of(KEYS[1])\nif type(owner) == 'table' then owner = redis.call('GET', KEYS[1]) end\nlocal line = redis.pcall('ZRANGE', KEYS[2], 0, 999)\nlocal call = redis.pcall('PUBLISH', 'redlock:wake:', '')\nreturn {owner and string.sub(owner, 1, 256), redis.call('PTTL', KEYS[1]),\n  (line.err or type(call) ~= 'number') and -1 or #line, kind}\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal text, old = redis.call('GET', KEYS[1]) or '', {}\nold.run_id, old.born, old.epoch, old.since, old.admitted =\n  string.match(text, '^(%S-):(%d+):(%d+) (%d+) ([01])$')\nlocal is_of_this_data = old.run_id == ARGV[1] and old.born == ARGV[2] and tonumber(old.since) <= now\nlocal function is_stale()\n  return is_of_this_data and tonumber(old.epoch) > tonumber(ARGV[3])\n    and tonumber(old.since) >= tonumber(ARGV[5])\nend\nlocal function judge(admits)\n  if not old.since then return shown, admits end\n  if old.run_id ~= ARGV[1] or old.epoch ~= ARGV[3] or tonumber(old.since) < tonumber(ARGV[6]) then\n    return shown, '0'\n  end\n  if not is_of_this_data then return shown, admits end\n  return old.since, admits == '1' and admits or old.admitted\nend\nif is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end\nlocal since, admitted = judge(ARGV[4])\nif is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then\n  since, admitted = ARGV[7], ARGV[8]\nend\nlocal new = ARGV[1] .. ':' .. ARGV[2] .. ':' .. ARGV[3] .. ' ' .. since .. ' ' .. admitted\nif new ~= text then redis.call('SET', KEYS[1], new) end\nreturn {since, shown, admitted}\x00redis.call('STRLEN', ARGV[2] .. 'redlock:incarnation' .. ARGV[3])\nlocal found = redis.call('SCAN', ARGV[1], 'COUNT', 1000)\nfor _, key in ipairs(found[2]) do\n  local fenced = string.match(key, '^(.*):fence$')\n  local lock = fenced or key\n  local len = redis.pcall('STRLEN', key)\n  if string.sub(lock, 1, #ARGV[2]) == ARGV[2] and\n     string.sub(lock, #lock - #ARGV[3] + 1) == ARGV[3] and\n     (len == 14 or len == 16 or len == 32) then\n    local v = redis.call('GET', key)\n    if fenced and len == 16 and string.match(v, '^%d+$') or\n       len == 32 and string.match(v, '^[g-v]+$') or v == 'redlock:shared' then\n      return {found[1], lock}\n    end\n  end\nend\nreturn {found[1]}\x00{redlock3}\x00{redlock2}\x00local run, since, id = string.match(ARGV[3], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[2]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nif redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return {1, ''} end\nif redis.call('GET', KEYS[1]) ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nreturn {1, ''}\x00local left\nfor _, key in ipairs(KEYS) do\n  local ms = redis.call('PTTL', key)\n  if ms ~= -2 and (ARGV[3] == '0' or redis.call('GET', key) ~= ARGV[1]) then\n    left = (ms < 0 or left == -1) and -1 or math.max(left or 0, ms)\n  end\nend\nif left then return {0, string.format('%.0f', left)} end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) end\nend\nreturn {1, ''}\x00local key, set, line, ticket = KEYS[1], KEYS[2], KEYS[1] .. ':line', ARGV[4]\nlocal owner = redis.call('GET', key)\nlocal left = redis.call('PTTL', key)\nlocal turn = ticket and owner == ARGV[1]\nif owner and owner ~= 'redlock:shared' and not turn then return {0, tostring(left)} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end\nlocal function notify(s, letter, ms)\n  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), letter .. string.sub(s, 49) .. ms)\nend\nlocal function first_ticket(verify)\n  for _ = 1, 128 do\n    local s = redis.pcall('ZRANGE', line, 0, 0)[1]\n    if not s or not verify or is_reader(s) then return s end\n    local n = notify(s, 'n', math.max(1, math.min(left, 9999999)))\n    if n ~= 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', '') then return s end\n    redis.call('ZREM', line, s)\n  end\nend\nlocal function call_readers(own)\n  local longest = 0\n  for _, s in ipairs(redis.pcall('ZRANGE', line, 0, 999)) do\n    if is_reader(s) then\n      local token, ms = string.sub(s, 1, 32), string.sub(s, 45, 48) + 0\n      redis.call('ZADD', set, math.max(redis.call('ZSCORE', set, token) or 0, now + ms), token)\n      redis.pcall('ZREM', line, s)\n      if s ~= own then notify(s, 'y', '') end\n      longest = math.max(longest, ms)\n    end\n  end\n  if longest == 0 then return end\n  for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do notify(s, 'n', i * longest) end\nend\nlocal ends = tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0)\nlocal function check_queue()\n  if not ticket then\n    if ends > now then return {0, tostring(ends - now)} end\n    if not owner and first_ticket() then\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    return {0, tostring(string.sub(t, 45, 48) + 0)}\n  end\nend\n    end\n  end\n  local first = first_ticket(not ticket)\n  turn = is_reader(first)\n  if first and not turn and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then\n    return {0, tostring(left)}\n  end\nend\nlocal refusal = ARGV[3] == '0' and not turn and check_queue()\nif refusal then return refusal end\nredis.call('ZADD', set, math.max(ends, now + ARGV[2]), ARGV[1])\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nif owner ~= 'redlock:shared' then\n  redis.call('SET', key, 'redlock:shared', 'PX', ARGV[2])\nend\nif ticket then redis.pcall('ZREM', line, ticket) end\nif turn then call_readers() end\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn {1, ''}\x00local owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nif not owner then\n  redis.call('PSETEX', KEYS[1], ARGV[2], ARGV[1])\n  redis.pcall('ZREM', KEYS[2], ARGV[3])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nreturn {1, ''}\x00if KEYS[3] then\nlocal run, since, id = string.match(ARGV[8], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[3]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nif ARGV[4] == '0' then return {-3, ''} end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal owner = redis.call('GET', KEYS[1])\nif owner and owner ~= ARGV[1] then return {0, tostring(redis.call('PTTL', KEYS[1]))} end\nlocal T, delta = tonumber(ARGV[3]), tonumber(ARGV[5])\nlocal repair, advance = ARGV[7] == '1', ARGV[7] == '2'\nif advance and not owner then return {-4, ''} end\nlocal known = tonumber(redis.call('GET', KEYS[2]) or '0')\nlocal floor = math.max(known, tonumber(ARGV[4]) + delta)\nif known == 0 then floor = math.max(floor, now + delta - tonumber(ARGV[6]) * 1000) end\nlocal too_high = T > now + delta and T ~= known + 1\nif not repair then\n  floor = math.max(floor, now - delta)\n  if T <= floor then return {-1, string.format('%.0f', math.max(floor, now))} end\n  if too_high then return {-2, string.format('%.0f', now)} end\nend\nif not owner then\n  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])\nelseif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then\n  redis.call('PEXPIRE', KEYS[1], ARGV[2])\nend\nlocal stored = too_high and floor or math.max(T, floor)\nredis.call('SET', KEYS[2], string.format('%.0f', stored), 'PX', ARGV[6])\nreturn {1, ''}\x00,;\\()[]{}|\x00,;|\x00,|\x00 |\x00{\x00abcdefghijklmnopqrstuvwxyz\x00; check whether the server has reached maxclients, or is down behind a proxy\x00query: sentinel_username or sentinel_password is empty\x00its memory is full: raise maxmemory\x00too many unanswered requests, or out of memory\x00Out of memory\x00options: not set up by redlock_options_init(), or for a newer library\x00options: not set up by redlock_lock_options_init(), or for a newer library\x00use a master whose INFO has a run_id, and that clients reach directly\x00, except early\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function is_allowed(...)\n  return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true\nend\nlocal function read_info(run_id)\n  if not is_allowed('INFO') then return nil end\n  local info = ''\n  for _, section in ipairs({'server', 'stats', 'cpu', 'commandstats'}) do\n    local text = redis.pcall('INFO', section)\n    if type(text) ~= 'string' then return nil end\n    info = info .. text\n  end\n  for _, field in ipairs({'run_id:' .. run_id, 'hz:', 'evicted_keys:'}) do\n    if not string.find(info, '\\n' .. field, 1, true) then return nil end\n  end\n  return info\nend\nlocal function sum_fields(info, prefix, names, suffix)\n  local total = 0\n  for name in string.gmatch(names, '%S+') do\n    total = total + (string.match(info, '\\n' .. prefix .. name .. suffix .. '(%d+%.?%d*)') or 0)\n  end\n  return total\nend\nlocal function gather_history(login, old, rewound)\n  local info = read_info(login.run_id)\n  if not info then return nil end\n  local function sum(names) return sum_fields(info, '', names, ':') end\n  local function calls(names) return sum_fields(info, 'cmdstat_', names, ':calls=') end\n  local cycles = sum('eventloop_cycles')\n  local idle = math.max(cycles - sum('total_reads_processed total_connections_received'), 0)\n  local numbers = {\n    sum('uptime_in_seconds'),\n    cycles > 0 and idle + 1 or 0,\n    sum('configured_hz'),\n    math.max(sum('hz'), sum('clients_hz')),\n    sum('used_cpu_sys used_cpu_user') * 1e6,\n    sum('used_cpu_sys_main_thread used_cpu_user_main_thread') * 1e6,\n    calls('time'),\n    calls('config|resetstat'),\n    calls('replicaof slaveof') + sum('total_net_repl_input_bytes') + #login.promotion,\n    calls('flushall flushdb swapdb debug trimslots cluster|flushslot'),\n    sum('evicted_keys'),\n    rewound and 1 or 0,\n    old.born or 0,\n  }\n  for i, number in ipairs(numbers) do\n    numbers[i] = string.format('%.0f', math.min(number, 9e15))\n  end\n  return table.concat(numbers, ' ')\nend\nlocal function was_rewound(login, old, lives, verdict, stored)\n  local deleted = not old.born and (old.text ~= '' or lives.text or stored)\n  return deleted or verdict.rolled_back or login.seen.life == login.life\nend\nlocal function parse_history(stored, head)\n  if type(stored) ~= 'string' or #stored >= 400 then return nil end\n  if string.sub(stored, 1, #head) ~= head then return nil end\n  return string.sub(stored, #head + 1)\nend\nlocal function note_other_life(login, history)\n  if not login.seen.life or login.seen.life == login.life then return history end\n  return (string.gsub(history, '%d+$', function(other)\n    return string.format('%.0f', math.max(other, now - login.seen.ago))\n  end))\nend\nlocal function update_history(login, old, lives, verdict)\n  local key, head = KEYS[1] .. ':ran', login.run_id .. ':' .. verdict.born .. ' '\n  if not lives.usable or login.run_id == '' then return nil end\n  if not is_allowed('SET', key, '') or not is_allowed('GET', key) then return nil end\n  local stored = redis.pcall('GET', key)\n  local history\n  if verdict.kept then\n    history = parse_history(stored, head)\n  else\n    history = gather_history(login, old, was_rewound(login, old, lives, verdict, stored))\n  end\n  if not history then return nil end\n  history = note_other_life(login, history)\n  if head .. history == stored then return history end\n  if redis.pcall('SET', key, head .. history, 'PX', 86400000).err then return nil end\n  return history\nend\nlocal function exchange_settings(settings, client_name, common_key)\n  local came, others\nif settings then\n  local key, may = common_key, redis.acl_check_cmd\n  if key == '' or may and not may('SET', key, '') or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then key = KEYS[1] .. ':clients' end\n  local text, kept, mine = redis.pcall('GET', key), {}, nil\n  local function past(time) return time + 0 > now and shown or time end\n  for line in string.gmatch(type(text) == 'string' and text or '', '[^\\n]+') do\n    local first, seen, used, who = string.match(line, '^(%d+) (%d+) (%d+ %d+ %S+ %S+) (%S+)$')\n    if used == settings then\n      mine = {came = past(first), ago = now - past(seen), last = not kept[1]}\n    elseif used and #kept < 8 and #line < 7000 and now - past(seen) < 86400000000 then\n      kept[#kept + 1] = table.concat({past(first), past(seen), used, who}, ' ')\n    end\n  end\n  came, others = shown, table.concat(kept, '\\n')\n  local all = #kept < 7\n  if settings ~= '' then\n    local ttl = string.match(settings, ' (%d+)') * 1000\n    if mine and (mine.last or mine.ago < ttl) then came = mine.came end\n    if not mine or mine.ago > ttl / 8 then\n      kept[8] = nil\n      table.insert(kept, 1, table.concat({came, shown, settings, client_name}, ' '))\n      all = not redis.pcall('SET', key, table.concat(kept, '\\n'), 'PX', 86400000).err and all\n    end\n  end\n  if not all then others = others .. '\\n?' end\nend\n  return came, others\nend\nlocal came, others = exchange_settings(ARGV[6], ARGV[7], ARGV[8])\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, '', came, others} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nadd_life(login, old, lives, verdict)\nlocal history = update_history(login, old, lives, verdict)\nlocal reply = store(login, old, lives, verdict.born)\nif reply.err then return reply end\nif came then reply[4], reply[5] = came, others end\nreply[#reply + 1] = history\nreturn reply\x00connection lost: unexpected reply\x00appendonly\x00ms allows only\x00expected one URL, not a list: pass each URL separately\x00use Redis or Valkey\x00; if it requires a client certificate, set tls-cert and tls-key\x00set tls-cert and tls-key to a certificate that the server accepts and its key\x00non-local key\x00non local key\x00maxmemory_policy\x00is confirmed by\x00the lock is already held, or an operation on it is under way\x00make all nodes available, or wait for the startup delay\x00may have forgotten locks, because node %u of the list is not new: it will vote after the startup delay\x00in use, as the lock '%s' shows: it will vote after the startup delay\x00%s, so it cannot be distinguished from a restarted node: it will vote after the startup delay\x00day\x00%012llx\x00+psetex\x00ERR syntax\x00ERR Syntax\x00hand_max\x00retryMax\x00reconnectMax\x00handMax\x00%.*s~%08x\x00\\x%02x\x00-+   0X0x\x00-0X+0X 0X-0x+0x 0x\x00renew\x00expected two lists of nodes at most: old | new\x00ghijklmnopqrstuv\x00resource: expected 1 to %d bytes, got %zu\x00%s %llu\x00node %u: the master is %s:%u, in epoch %llu\x00%lu\x00%u.%06u\x00%s:%u\x00[%s]:%u\x00%.56s/%u\x00#%u\x00permits: expected 1 to %d, got %u\x00the master is confirmed by %u of %u %s, but needs %u\x00not a text file: save it as plain text\x00node-timeout\x00connectTimeout\x00nodeTimeout\x00the lease ran out\x00still held by another owner when the wait timed out\x00too many nodes: 32 at most\x00too many of them, 32 at most\x00connection lost\x00localhost\x00use one of the certificate's host names in its URL, or reissue it for this host\x00o route to host\x00no host\x00node %u: removed, since it is no longer in any list\x00the new list\x00another list\x00too many connections to list\x00same server as node %u of the list\x00same server group as node %u of the list\x00the old list\x00a reply without a request\x00export\x00its master at the announced address: TLS: no answer to the handshake: perhaps no TLS on that port\x00write redis:// instead of rediss://, or give its TLS port\x00tls-cert\x00check whether its keys were deleted, evicted or lost in a restart\x00the term script\x00the handshake script\x00the extend script\x00accept\x00hash to the same slot\x00node_rtt_seconds_count\x00request->sent\x00a reply before its request was sent\x00invalid argument\x00credentials_file: each node has its own file, so add the new nodes and their files to the settings file, or create a new client\x00%u new nodes, and this client has room for %u more: create a new client\x00handshake failure; check that the server has a cipher in common with this client\x00handed over to the next lock of this client\x00another client\x00query: not supported: remove the '?' and the parameters after it; timeouts and TLS files are options of the client\x00min_validity_percent\x00minValidityPercent\x00longer than max-ttl, which is a minute by default\x00rlk_cluster_init\x00finish the work sooner, or raise that limit\x00wait\x00quorumWait\x00this process was paused or too busy to renew it\x00check that the host is up and that no firewall blocks it\x00check that the server is not stuck and that no firewall blocks it\x00another owner may have held the lock, but too few nodes could confirm it\x00too few nodes renewed it\x00enable this command on the server: rename-command or your provider may have disabled it\x00another client may have had it\x00max_in_flight\x00node_in_flight\x00maxInFlight\x00no answer yet\x00the Cluster does not agree on this master yet\x00not connected yet\x00no answer from DNS yet\x00second_repl_offset\x00+time, +get or +set\x00+pttl or +set\x00no password is set\x00is Garnet\x00node_rtt_seconds_bucket\x00path: expected unix:///path/to/socket\x00+config|get\x00+scan, +strlen or +get\x00__redisAsyncDisconnect\x00createArrayObject\x00createIntegerObject\x00createBoolObject\x00createNilObject\x00createStringObject\x00createDoubleObject\x00another list of servers was set before this one took effect\x00key_format\x00key-format\x00%s uses the key format '%s', and this client '%s': their locks do not exclude each other. Next: give all clients the same key format\x00with voters=3, each voter gets its own hash tag: remove the hash tag from the key format\x00in this cluster, the key format\x00keyFormat\x00+pexpireat\x00executing the script can't\x00valkeys\x00always\x00unknown status\x00db: locks in a Cluster use database 0: remove the path after the hosts\x00two lists\x00both lists\x00no scripts\x00node_may_change: no INFO in scripts\x00Sentinel and Cluster need scripts\x00its contents\x00wrong number of arguments\x00cur->idx < prv->elements\x00a reply with too many elements\x00redlock:incarnation:clients\x00max number of clients\x00permits\x00node_debts\x00errorstats\x00rediss\x00aof_rewrite_in_progress\x00the group names a server that has another role: a failover may be in progress\x00node %u: cannot resolve the name: %s; trying its previous address\x00cannot resolve the name, and a different server is at the node's previous address\x00a server with another ID answers at this address\x00host: listed twice: list each server once, by its own address\x00at the announced address\x00URL of node %u: a URL with voters=3 must stand alone in its list, because its shards are not independent servers\x00Cluster servers\x00not supported by this build or by the servers\x00host: too many: the largest supported group has 64 servers\x00refuse_unseen_failovers\x00unseen-failovers\x00use a master whose INFO has a run_id, and that clients reach directly, or accept unseen failovers\x00restarts and failovers\x00refuseUnseenFailovers\x00keep the locks on a smaller group, or on independent masters\x00three voters\x00:readers\x00raise maxclients on the server, or close other connections\x00attempt->pins >= pins\x00%.20sms\x00expected 1 ms to retry_max_ms\x00expected 1 ms to reconnect_max_ms\x00connect_timeout_ms\x00node_timeout_ms\x00retry_min_ms\x00reconnect_min_ms\x00expected 1 ms to max_ttl_ms\x00held for %llu ms\x00no answer in time: %s TTL of %u ms allows only %u ms\x00node %u: no answer for %u ms\x00ttl_ms: too short: drift and min_validity_percent leave nothing of %u ms\x00; an answer took %u ms, which is too long for a TTL of %u ms\x00max_hold_ms: too short: a lease must last longer than %d ms\x00option tls\x00enable TLS 1.2 or newer in the server's tls-protocols\x00num-other-sentinels\x00Sentinels\x00no credentials\x00locks\x00redisProcessCallbacks\x00redis\x00it is\x00flags\x00yes\x00:lives\x00connected_slaves\x00no random bytes\x00token: expected 1 to 64 bytes\x00too long: the limit is 1024 bytes\x00, and votes\x00scheme: there is a quote in front of it; write the URL without quotes\x00wait_in_pauses\x00waitInPauses\x00if that server has failed, restart it or wait for the failover; otherwise make the group announce an address that this client can reach and, with TLS, a TLS port whose certificate covers the announced host (at an IP address, a host of the URL is enough); see docs/sentinel-and-cluster.md#announced-addresses\x00remove-dead-witnesses\x00; its key never expires\x00does\x00these nodes share no majority with the current ones, so two clients could hold one lock: give both lists first, 'old | new'; if the old nodes are gone for good, restart this process with only the new ones\x00the change of nodes cannot finish, because too few of the old nodes can vote: if the old nodes are gone for good, restart this process with only the new ones\x00names\x00oo many open files\x00no nodes\x00wait for the startup delay, or run 'redlock admit' if no lock was ever acquired with this list of nodes\x00%s uses %u of the %u nodes of this client: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s has %s in its list in place of %s: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u of them: two clients may hold one lock. Next: give all clients the same list of nodes\x00%s uses %u nodes, and this client %u, and not enough of them are the same: two clients may hold one lock. Next: give all clients the same list of nodes\x00ttl_ms: %u ms is above max-ttl, %u ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes\x00ttl_ms: %u is above the client's max_ttl_ms, %u ms: ask for less, or raise max_ttl_ms in all clients of the nodes\x00several resources\x00expected printable characters without spaces\x00node_rtt_seconds\x00uptime_in_seconds\x00the largest supported group has\x00expected only URLs\x00URL of node %u: %s is in both lists, but with different URLs\x00expected 1 to %d node URLs\x00+%.8s\x00%s%.*s\x00/id=%.*s\x00lacks the permission %s: %.*s\x00the client's\x00called from a thread other than the event loop's\x00lacks the permission +%s|%s\x00%s (%u%s), not %u%s\x00node %u: does not vote for %llu ms%s\x00too few of these nodes can vote yet, so the client keeps using the previous ones%s\x00credentials_file: %zu files for %u nodes: give one for all, or one for each, in the order of the nodes%s\x00the key '%s' %s%s and expires, so it is treated as a lock that another library holds%s\x00expected 1 to %d node URLs%s\x00%.*s%s%.*s%s\x00%s%.*s%s%s\x00%s%s%s%s\x00line %u: %s%s%s\x00node %u: up%s%s\x00restart the %zu that the group reports as down or, if %s gone for good and not merely cut off, run %s%s\x00%s: %s%s\x00new %s%s %llu s%s\x00check that this client can connect and log in to the %zu that the group does not report as down%s\x00node %u: was admitted%s\x00REDLOCK_%s\x00localhost%s@%s\x00%s:%llu:%s\x00certificate needs subjectAltName=%s:%s\x00expected NAME = VALUE, such as key-format = lock:%s\x00redlock:wake:%s\x00%s%s%sURL of node %zu (%s):%s\x00%.*s/%s\x00; use %s+cluster://%s\x00; see docs/sentinel-and-cluster.md#%s\x00the slot of the locks is unavailable: slot %u has no owner according to %u of %u %s\x00certificate is for %s, not %s\x00%s: expected the path of a file, not %s\x00cannot ask %s %s\x00unexpected reply to %s\x00%s, because %s\x00%s: in this cluster, the key format '%s' belongs to the shard %s\x00%s: a cluster needs a hash tag, and the key format '%s%%s' belongs to the shard %s\x00%s: %u of %u %s %s not answer, and the group cannot vote with fewer than %u. Next: find them with 'redlock status', and %s\x00URL of node %zu: %s\x00URL of node %u: %s\x00%s: the server at %s belongs to another group, which could grant the same locks. Next: %s\x00attempt %u lost: %s\x00node %u: has no queue for this client: %s\x00 %s%.*s%s: %s\x00line %u: %s: %s\x00credentials_file: %s: %s\x00node %u: down: %s\x00cannot resolve the name: %s\x00the %s begins or ends with whitespace: %s\x00not renewed: %s\x00certificate refused: %s\x00the TLS files cannot be reloaded, so the previous ones are still used: %s\x00login to the Sentinel failed: %s\x00node %u: its %s may go unnoticed: %s\x00REDLOCK_NODES: %s\x00new master, votes in %llu s\x00hour\x00allocator\x00syntax error\x00Protocol error\x00__redisSetError\x00certificate is for\x00rlk_node_answer\x00local answer, fault = 1, nil\nfor _, key in ipairs(KEYS) do\nlocal owner = redis.pcall('GET', key)\nif type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then fault = owner end\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif not n and answer ~= 0 then answer = owner and 0 or -1 end\nif n and n ~= 1 then\nlocal line, done = key .. ':line', 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', key, tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nif done == 2 and answer == 1 then answer = 2 end\nend\nend\nreturn fault or answer\x00use a longer TTL, which gives the servers more time to answer\x00no answer\x00no common protocol version: perhaps the server has no TLS 1.2 or newer\x00does not answer as a Cluster server\x00node_may_change: INFO in scripts is about another server\x00the Sentinels report another run_id for the master: it has just restarted, or its address leads to another server\x00node_may_change: %s, so it cannot be distinguished from another server\x00%s, so the master cannot be distinguished from another server\x00correct its URL: redis+sentinel://HOST,HOST,HOST/NAME lists Sentinels, redis+cluster://HOST servers of a Cluster, and redis://HOST any other server\x00host: is only a number: write HOST:PORT for each server\x00a single remote server\x00same server\x00stop the running script with SCRIPT KILL, or restart the server\x00correct the host name in its URL, or check that this machine reaches its DNS server\x00use a server that allows it, or turn off node-may-change in all clients and accept that two may hold one lock after a failover\x00cluster\x00its master\x00No such master\x00has a new or restarted master\x00is not a master\x00is a replica, not a master\x00one voter\x00counter\x00query: expected ?db=n, and no other parameter\x00path: contains a control character\x00host: contains a space or a control character\x00name: contains a space or a control character\x00a string without a NUL character\x00does not answer as a Sentinel of Redis 6.2 or later\x00grant +info to its ACL user\x00put the Sentinels' password at the end of its URL: ?sentinel_password=PASSWORD, and &sentinel_username=USER for an ACL user\x00held by another owner\x00token: \"redlock:shared\" is reserved for readers, choose another\x00token, per_thread: not both, since two threads with the same owner token would not exclude each other\x00one needs the other\x00shared, fence: not both, since a fencing token identifies a single holder\x00a smaller number\x00expected a whole number\x00db: expected a number\x00noaddr\x00correct the URL in all clients, so that it leads only to servers of one group; see docs/sentinel-and-cluster.md#a-server-of-another-group\x00list each server once, either by itself or through its group\x00the server at %.120s belongs to another group\x00URL of node %u: a group and its own member are both listed (see node %u), so it would vote twice: keep only the group\x00node_up\x00expected a pointer that receives the client, and a loop\x00needs tls-key, too\x00needs tls-cert, too\x00query: sentinel_username needs sentinel_password, too\x00expected yes or no\x00+info\x00resource: its key may not end in \"%s\", as helper keys of other locks do\x00unknown\x00s_down\x00cluster is down\x00fence: only with one resource, since each has a fencing token of its own\x00reason\x00the lease expires soon\x00option tls: no node has a rediss:// URL, so the password would be sent in clear text: write rediss:// in the URLs, or remove the option\x00a function\x00%s may evict locks when its memory is full (maxmemory-policy %s), and then two clients may hold one lock. Next: set its maxmemory-policy to noeviction\x00fix the source of the credentials, which is read again for each connection\x00not a regular file, so it cannot be read again for each connection\x00Server closed the connection\x00redlock:incarnation\x00replication\x00garnet_version\x00redis_version\x00:line:on\x00unpin\x00min\x00node %u: answers again\x00retryMin\x00reconnectMin\x00server, votes in\x00master, votes in\x00restarted node, votes in\x00rlk_subscriber_open\x00rlk_round_open\x00+strlen\x00no random bytes for an owner token\x00refused the fencing token\x00-nan\x00+scan\x00\\n\x00raise this program's limit on open files: ulimit -n\x00URL of node %zu:%n\x00redlock_node_rtt_seconds_sum\x00no_quorum\x00onQuorum\x00%s:term\x00give your user write access to the socket: see the server's unixsocketperm\x00drift_ppm\x00driftPpm\x00processItem\x00+zrem\x00credentials_file: the URL of node %u names a user or a password, too: keep one of them\x00histogram\x00Permission denied: make it readable by the user that runs this program\x00+get or +pttl\x00longer than max-ttl\x00maxTtl\x00ssl\x00tell\x00 channel\x00sentinel\x00is a Sentinel\x00does not answer as a Sentinel\x00+del\x00too few nodes answered its renewal\x00the lease of '%s' expires soon, because max_hold_ms allows no further renewal\x00node_timeouts_total\x00node_requests_total\x00attempts_total\x00grants_total\x00waits_total\x00node_disconnects_total\x00node_connects_total\x00node_errors_total\x00renewals_total\x00refusals_total\x00losses_total\x00releases_total\x00node_late_replies_total\x00node_replies_total\x00handed_on_total\x00called_total\x00id != RLK_SCRIPTS || !command->several\x00normal\x00redlock:trial\x00atRisk\x00moveToNextTask\x00ok\x00+zrank\x00libredlock\x00in use, as the lock\x00use another name or key format if the key holds other data, or delete it if it is an abandoned lock\x00__redisGetSubscribeCallback\x00give_back\x00rlk_cluster_fini\x00auth\x00Bad multi-bulk length\x00Bad bulk string length\x00not read on Windows, where any user can create it: delete it, or move it to a protected folder and set REDLOCK_CONFIG to its path\x00expected an absolute path\x00enough\x00mismatch\x00config-epoch\x00; %u %s another master or epoch\x00announces the master at a loopback address, which other machines cannot reach\x00URL of node %u: same master name as node %u: list all Sentinels of a group in one URL; separate groups need different names, or three addresses each\x00lib/core/round.h\x00it cannot write to its disk: free some space, or see its log\x00unexpected reply: a reply that is too long\x00locks_waiting\x00onWaiting\x00no answer while connecting\x00host: missing\x00cannot send: out of memory, or closing\x00is not a string\x00is busy running\x00too few nodes have a queue: polling\x00+config\x00a cluster needs a hash tag\x00/etc/redlock.conf\x00-inf\x00+Inf\x00myself\x00the master is confirmed by %u of %u %s, but reports a later epoch itself\x00off\x00cannot resolve\x00must not be negative\x00slave\x00tls=true\x00ssl=true\x00Bad integer value\x00has no value\x00Bad bignum value\x00Bad bool value\x00Bad nil value\x00Bad simple string value\x00Bad double value\x00the key redlock:incarnation has an invalid value\x00expected a REDLOCK_MISMATCH_ value\x00expected a REDLOCK_GUARD_ value\x00its renewal was not yet due\x00Protocol error, got %s as reply type byte\x00minute\x00node_can_vote\x00too few nodes can vote\x00missing closing quote\x00unexpected text after the closing quote\x00no-appendfsync-on-rewrite\x00redisAsyncHandleWrite\x00late\x00the server does not accept the client certificate\x00the server asks for a client certificate\x00renew the server's certificate\x00expected accept or refuse\x00use a TTL that is well above the longest pause\x00some nodes have not answered, and may already be in use\x00purpose\x00redlock_client_close\x00true or false\x00a majority of the nodes no longer has this lease\x00expected tell, refuse or ignore\x00no mismatch any more\x00 and %u more\x00+zadd or +zscore\x00+zremrangebyscore\x00+pttl or +pexpire\x00check that a Redis or Valkey server is there\x00they are\x00name: longer than 127 bytes, or a bad %-escape\x00host: too long, or a bad %-escape\x00path: too long, or a bad %-escape\x00no credentials: the program supplied none\x00%s lacks %s of nodes, and other clients may too. Next: give all clients both lists before any gets the new list alone\x00local key = KEYS[1]\nlocal owner = redis.call('GET', key)\nlocal n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return 1 end\nif not n and not ARGV[2] then return owner and 0 or -1 end\nlocal line, done = key .. ':line', 0\nif ARGV[2] then redis.pcall('ZREM', line, ARGV[2]) end\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn done\x00URL of node %u: this client was created for nodes without TLS: create a new one\x00a second list of nodes begins here: keep one\x00given twice: keep one\x00a whole number, and not a negative one\x00:line\x00check that the host is up and reachable from this machine\x00check the clocks of the server and of this machine\x00ERR Could not find scripting engine\x00outcome\x00+time\x00no answer in time\x00the lock was refused, but no holder was confirmed in time\x00SENTINEL RESET on the others, one at a time\x00client_name\x00get-master-addr-by-name\x00does not answer as a Sentinel for a master of that name\x00user name\x00clientName\x00role\x00tls_cert_file, tls_key_file\x00tls_cert_file\x00credentials_file\x00tls_ca_file\x00expected an absolute path, such as C:\\redlock\\file\x00credentials-file\x00preload-file\x00correct the user or password in its URL or credentials file\x00correct the password in its URL or credentials file\x00%s: its %s may go unnoticed: %s. After one, two clients may hold one lock. Next: %s, or accept the risk with 'unseen-failovers = accept' in the settings file\x00%s: set REDLOCK_NODES=URL,URL,..., or REDLOCK_CONFIG to the path of a settings file\x00REDLOCK_CONFIG: is set, but names no file\x00o such file\x00; a Cluster has one file\x00tlsKeyFile\x00tlsCertFile\x00credentialsFile\x00tlsCaFile\x00expected on, off or durable\x00the slot of the locks is unavailable\x00, or once all nodes are available\x00unreachable\x00SET in the handshake\x00the\x00gauge\x00the number is too large\x00Double value is too large\x00+zrange\x00DB index is out of range\x00Multi-bulk length out of range\x00Bulk string length out of range\x00%s: not supported by a client with node_may_change\x00node-may-change\x00%s has %s of nodes, and other clients may too. Next: give all clients the same list before the next step of the change\x00nodeMayChange\x00message\x00; voters=3 counts as three\x00rlk_names_free\x00rlk_lock_free\x00redlock_lock_free\x00cluster node\x00names no node\x00redis_mode\x00server_mode\x00not allowed in cluster mode\x00DENIED the server is in protected mode\x00rlk_encode\x00shared: only with one resource\x00persistence\x00:fence\x00query: voters is given twice\x00query: sentinel_username or sentinel_password is given twice\x00URL of node %u: same %s as node %u (%s); it would vote twice\x00resources: one of them is listed twice\x00trace\x00unsubscribe\x00e312fa76cc1f379048eda902bb0473d40dd7dcbe\x0087beeec59afb8666290a2b6545a963fed0feaa0e\x00252c90c30a9d74543e91a27d5ea561887425920e\x00/etc/passwd\x00without any password\x00invalid password\x00NOAUTH the server requires a password\x00more than two lines: expected a password, or a user and, on the next line, a password\x00restart guard\x00in this cluster, the key format belongs to another shard\x00second\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nfor _, key in ipairs(KEYS) do\n  local _, kind = owner_of(key)\n  if kind then return {string.sub(key, 1, 256), kind} end\nend\x00Unknown sentinel subcommand\x00ERR unknown command\x00check the Cluster with 'redis-cli --cluster check', and give all clients one redis+cluster:// URL in place of the Cluster's servers; see docs/sentinel-and-cluster.md\x00if a failover is under way, wait for it; otherwise run 'redlock status', which shows what each Sentinel or Cluster server answers, and what to do; see docs/sentinel-and-cluster.md\x00%s: the group counts %u Sentinels, and the URL lists fewer, so a minority that has forgotten the others could confirm a former master. Next: list all of them, or remove those that are gone; see docs/sentinel-and-cluster.md\x00list the Sentinels and the name of their master in one redis+sentinel:// URL; see docs/sentinel-and-cluster.md\x00maxHold\x00withheld\x00permits: for one name, without token, shared and unless_held\x00locks_held\x00the lease ran out, or the lock is not held\x00unlessHeld\x00%ld\x00myid\x00pid\x00runid\x00master_replid\x00certificate is not yet valid\x00use a server whose INFO has a run_id\x00!claim->owed\x00it was not renewed\x00%s: no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted\x00granted\x00connection refused\x00Connection refused\x00the nodes answered too slowly or this process was paused\x00was restarted since it was first used\x00TLS files have changed: %s; the previous ones are still used\x00the client is closed\x00a held lock has not been renewed since the last change of nodes: the new list takes effect when it is renewed or released\x00certificate has expired\x00%s, and may have forgotten locks: it will vote once they have expired\x00redlock:shared\x00the client is closed to new locks, because it is draining or drained\x00certificate is self-signed\x00aof_rewrite_scheduled\x00cancelled\x00!subscriber->failed\x00login to the Sentinel failed\x00cluster support disabled\x00query: not supported: remove the '?' and the parameters after it; family is not needed, since both IPv4 and IPv6 are tried\x00ermission denied\x00!lock->freed\x00calloc and free are both needed\x00TLS files have changed: they were reloaded\x00go unnoticed\x00+zadd\x00list a master that shares no data with other servers instead\x00ignored, since only REDLOCK_NODES and REDLOCK_CONFIG are read from the environment: use the settings file or an option instead\x00per_thread: only for redlock_mutex_new(), since the locks of a loop belong to its thread\x00redisAsyncHandleRead\x00d755cd8c0d7a30c24f627a31ec88cadffe7e195d\x00b1abe10a364192f22a3eb5c12013dd865638422d\x00%s:%llu:%d\x00 %llu %d\x00there are %u %s, and the largest supported group has %d\x00resources: expected 1 to %d\x00appendfsync\x00is Garnet, whose scripts may not be atomic\x00aof_last_rewrite_time_sec\x006c61cbe60f71adfcdd14a79528c78cdda60dedec\x002a96d8550c04bdab9bcbf086da6b34def39de8dc\x004d2339b733401efb17c62588ce1c66651970ca5c\x00lib/core/attempt.c\x00hiredis/hiredis.c\x00lib/core/names.c\x00lib/core/cluster.c\x00lib/core/lock.c\x00lib/client/close.c\x00lib/lock/handle.c\x00lib/core/node.c\x00lib/redis/encode.c\x00lib/redis/subscribe.c\x00hiredis/read.c\x00hiredis/async.c\x0018a22ce4c92520ec6dfedcdac3edb0026e46122b\x00rwa\x00wait until the server has loaded its data\x00node %u: has passed to a server with other data\x00is a replica\x00tls-ca\x00```\x00?sentinel_\x00redlock_\x00ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ+-_\x00query: unknown parameter: expected rediss+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00query: unknown parameter: expected redis+cluster://HOST:PORT[,HOST:PORT...][?voters=3]\x00,;|\\\x00\\\\\x00:\\\x00[\x00abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\x00REDLOCK_EBUSY\x00REDLOCK_EENTROPY\x00READONLY\x00XX\x00PX\x00NX\x00%%%02X\x00REDLOCK_ETIMEDOUT\x00REDLOCK_ELOST\x00query: not supported: remove the '?' and the parameters after it, and write the password as redis://:PASSWORD@HOST\x00put its password into its URL: redis://:PASSWORD@HOST\x00host: contains '@', ':' or '='; write a password as :PASSWORD@HOST\x00LIST\x00names no node: expected URLs such as redis://HOST:PORT\x00'%s' is not a URL: expected redis://HOST:PORT\x00expected a URL: redis://HOST:PORT\x00expected rediss:// in front of each node; for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write rediss+cluster://HOST:PORT\x00query: for a Cluster, write rediss+cluster://HOST:PORT\x00scheme: for a Cluster, write rediss+cluster://HOST:PORT\x00expected redis:// in front of each node; for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME; for a Cluster, write redis+cluster://HOST:PORT\x00query: for a Cluster, write redis+cluster://HOST:PORT\x00scheme: for a Cluster, write redis+cluster://HOST:PORT\x00host: separate the hosts with commas only, as in rediss+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in rediss+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected rediss+cluster://HOST:PORT,HOST:PORT\x00host: separate the hosts with commas only, as in redis+cluster://HOST:PORT,HOST:PORT\x00host: missing: write the URL without spaces or a final comma, as in redis+cluster://HOST:PORT,HOST:PORT\x00fragment: not supported (in a password, write # as %23): expected redis+cluster://HOST:PORT,HOST:PORT\x00NOSCRIPT\x00CROSSSLOT\x00CLIENT\x00SET\x00CONFIG GET\x00SELECT\x00PXAT\x00WRONGPASS\x00DNS\x00REDLOCK_TTL_MS\x00TLS\x00%s: set REDLOCK_NODES=URL,URL,..., or write nodes = URL, URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; export REDLOCK_NODES\x00more than one '|': expected OLD NODES | NEW NODES\x00NOREPLICAS\x00ret == REDIS_ERR\x00CLUSTER\x00grant this permission to the user with ACL SETUSER\x00reply->element[2]->type == REDIS_REPLY_INTEGER\x00query: not supported: remove the '?' and the parameters after it, and write the database as redis://HOST/NUMBER\x00IFEQ\x00IP\x00NOPROTO\x00unexpected reply to HELLO\x00type == REDIS_ERR_IO\x00no run_id in its INFO\x00no permission for INFO\x00it has no INFO\x00CLUSTERDOWN\x00MASTERDOWN\x00TRYAGAIN\x00NAN\x00REDLOCK_ENOQUORUM\x00task->type == REDIS_REPLY_ERROR || task->type == REDIS_REPLY_STATUS || task->type == REDIS_REPLY_STRING || task->type == REDIS_REPLY_VERB || task->type == REDIS_REPLY_BIGNUM\x00errorstat_NOPERM\x00OOM\x00REDLOCK_ENOMEM\x00PTTL\x00turn on automatic renewal, extend the lease in time, or use a longer TTL\x00other clients use a different node list, key format or maximum TTL\x00%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too early. Next: give all clients the same maximum TTL\x00%s uses %s in this Cluster, and this client %s: two clients may hold one lock. Next: give all clients the same URL, with or without voters=3, and wait for the maximum TTL\x00set at_risk_ms to less than half of the TTL\x00set a password on the server, and put it into its URL\x00the server does not recognize the host name (SNI); check the host in its URL\x00start the server there, or correct host and port in its URL\x00start the server there, or correct the path in its URL\x00leave the database number out of its URL\x00leave the password out of its URL\x00correct the database number at the end of its URL\x00a URL\x00a URL without a name: expected nodes = URL\x00it is a replica: list its master instead, or use a redis+sentinel:// or redis+cluster:// URL\x00cluster->locks == NULL\x00subscriber->ac == NULL\x00cb != NULL\x00settings: NULL\x00%s: NULL\x00lock: NULL\x00resource: NULL\x00ACL\x00REDLOCK_EINVAL\x00EVAL\x00ASK\x00REDLOCK_OK\x00NOAUTH\x00unexpected reply to AUTH\x00prv->type == REDIS_REPLY_ARRAY || prv->type == REDIS_REPLY_MAP || prv->type == REDIS_REPLY_SET || prv->type == REDIS_REPLY_PUSH\x00parent->type == REDIS_REPLY_ARRAY || parent->type == REDIS_REPLY_MAP || parent->type == REDIS_REPLY_SET || parent->type == REDIS_REPLY_PUSH\x00REDLOCK_EMISMATCH\x00reply->element[0]->type == REDIS_REPLY_STRING\x00PING\x00LOADING\x00REDLOCK_CONFIG\x00tTfF\x00MISCONF\x00INF\x00WRONGTYPE\x00TIME\x00SETNAME\x00is a Sentinel, which keeps no locks; use %s+sentinel://%s,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in rediss+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write rediss+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected rediss+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: rediss+sentinel://HOST,HOST,HOST/NAME\x00host: separate the hosts with commas only, as in redis+sentinel://HOST,HOST,HOST/NAME\x00host: missing: write the URL without spaces or a final comma, as in redis+sentinel://HOST,HOST,HOST/NAME\x00query: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00scheme: for Sentinel, write redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported (in a password, write # as %23): expected redis+sentinel://HOST,HOST,HOST/NAME\x00name: the master's name must follow the hosts, in one URL without spaces: redis+sentinel://HOST,HOST,HOST/NAME\x00fragment: not supported: remove the '#' and what follows it; for Sentinel, write redis[s]+sentinel://HOST,HOST,HOST/NAME\x00unexpected reply to SUBSCRIBE\x00query: unknown parameter (in a password, write & as %26): expected rediss+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00query: unknown parameter (in a password, write & as %26): expected redis+sentinel://HOST,HOST,HOST/NAME[/DB]?sentinel_username=USER&sentinel_password=PASSWORD\x00REDLOCK_EHELD\x00MOVED\x00REDLOCK_EUNSUPPORTED\x00REDLOCK_ECLOSED\x00REDLOCK_EEXPIRED\x00REDLOCK_EABANDONED\x00REDLOCK_ECANCELED\x00REDLOCK_EFORKED\x00CHANGED\x00c->flags & REDIS_SUBSCRIBED\x00REDLOCK_ETHREAD\x00user: give the credentials once, before the first host, and write a comma in them as %2C\x00too long for a settings file: the limit is 64 KiB\x00host: too long: the limit for all hosts and ports together is 4 KiB\x00EVALSHA\x00set tls-ca to the certificate of its CA\x00unknown CA\x00***@\x00no such setting: did you mean %s?\x00fail?\x00client: NULL, is it closed?\x00/?\x00\"'`<>\x00?family=\x00&family=\x00host=\x00master_set=\x00voters=\x00/%s=\x00for=\x00redis_cluster=\x00master=\x00user=\x00addr=\x00redis_sentinel=\x00sentinel_username=\x00master_name=\x00service_name=\x00certificate needs subjectAltName=\x00masterName=\x00serviceName=\x00sentinelServiceName=\x00node=\x00sentinel_password=\x00?password=\x00&password=\x00pid=\x00sentinelMasterId=\x00?db=\x00&db=\x00@=\x00&=\x00?&,;\x00%32[^:]:%*[^:]:%lu:\x00localhost:\x00sentinels:\x00[::1]:\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:\x00\":\x00expected at most 99\x00abcdefghijklmnopqrstuvwxyz0123456789\x00abcdefABCDEF:.0123456789\x00+-123456789\x00host: too long, or not UTF-8\x00bc88963bf812d275baf652d64d4bc3a7ee83f6a7\x00ae6564a98250a3a7ddeed27be365467cc5c98037\x00b97f33138464c78e6a1ce8c16f24e789f40a1b26\x00255\x0017760ad9ccc7a2b376134c23528f25fca0a03225\x002bd9ee7c72f8f95dde65bdedf66606b1c34ded84\x007de45c6dd70f1b6cf276720a831b393d5d1289b3\x0071238cba2ab00e7b74bd5394c44f70fd2c8d6983\x0036d2d65a1d15d3926df1bbe306341359cce5b773\x00392cfaea54482b8b5bd28ed4636b455e17b76933\x00password: write / as %2F, ? as %3F and # as %23\x00cluster-3\x00query: voters must be 1 or 3\x00c4d79b7541ac8bbc870791f0f2239309564756f2\x00db: expected a number, as in rediss+sentinel://HOST,HOST,HOST/NAME/2\x00db: expected a number, as in redis+sentinel://HOST,HOST,HOST/NAME/2\x00no TLS 1.2\x00cluster-2\x00::1\x00511708e3070649d3835942629178db0b0c445881\x00-1\x00expected at least 1\x00if ARGV[4] then\nlocal run, since, id = string.match(ARGV[4], '^([^:]*):(%d+):?(.*)$')\nif string.match(redis.call('GET', KEYS[#KEYS]) or '', '^(.*):') ~= run .. ':' .. since\n    or not string.find(redis.call('INFO', 'server'), run, 1, true)\n    or not string.find(redis.call('INFO', 'replication'), id, 1, true) then\n  return redis.error_reply('CHANGED another server answers here')\nend\nend\nlocal owner = redis.call('GET', KEYS[1])\nif not owner then return -1 end\nif owner ~= ARGV[1] then return 0 end\nif redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end\nif ARGV[3] and ARGV[3] ~= '0' then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end\nreturn 1\x00local all = true\nfor _, key in ipairs(KEYS) do\n  local owner = redis.call('GET', key)\n  if owner and owner ~= ARGV[1] then return 0 end\n  all = all and owner\nend\nif not all then return -1 end\nfor _, key in ipairs(KEYS) do\n  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('PEXPIRE', key, ARGV[2]) end\nend\nreturn 1\x00local key, set = KEYS[1], KEYS[2]\nlocal owner = redis.call('GET', key)\nif owner and owner ~= 'redlock:shared' then redis.pcall('ZREM', set, ARGV[1]) return 0 end\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nlocal ends = owner and tonumber(redis.call('ZSCORE', set, ARGV[1]) or 0) or 0\nif ends <= now then redis.pcall('ZREM', set, ARGV[1]) return -1 end\nif ends < now + ARGV[2] then\n  redis.call('ZREMRANGEBYSCORE', set, 0, now)\n  redis.call('ZADD', set, now + ARGV[2], ARGV[1])\nend\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\nreturn 1\x004f43ce7f1d3723ac9a78fa95152129b3fed0ece0\x00password: write / as %2F, ? as %3F and # as %23; after the hosts, write @ as %40\x00expected at most 500000\x00expected 1 to 86400000\x00local key, set, line = KEYS[1], KEYS[2], KEYS[1] .. ':line'\nif ARGV[2] and redis.pcall('ZREM', line, ARGV[2]) == 1 and redis.pcall('PTTL', line) == -2 then\n  redis.pcall('DEL', line .. ':on')\nend\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\nredis.call('ZREMRANGEBYSCORE', set, 0, now)\nlocal was = redis.call('ZREM', set, ARGV[1])\nlocal owner = redis.call('GET', key)\nif owner == 'redlock:shared' then\nlocal last = redis.call('ZRANGE', set, -1, -1, 'WITHSCORES')[2]\nif last then\n  last = string.format('%.0f', last + 0)\n  redis.call('PEXPIREAT', key, last)\n  redis.call('PEXPIREAT', set, last)\nend\n  if last then return was end\nelseif not ARGV[2] or owner ~= ARGV[1] then\n  return owner and 0 or -1\nend\nlocal n = redis.pcall('DEL', key, key .. ':line:on')\nif n == 1 then return was end\nlocal done = 0\nif n == 2 then\ndone = 1\nfor _ = 1, 128 do\n  local t = redis.pcall('ZPOPMIN', line)[1]\n  if not t then break end\n  local n = t == ARGV[1] or redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))\n  if (n == true or type(n) == 'number' and n > 0 and n ~= redis.pcall('PUBLISH', 'redlock:wake:000000000000', ''))\n      and not redis.pcall('PSETEX', KEYS[1], tonumber(string.sub(t, 45, 48)), string.sub(t, 1, 32)).err then\n    for i, s in ipairs(redis.pcall('ZRANGE', line, 0, 1)) do\n      redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), 'n' .. string.sub(s, 49) .. i * string.sub(t, 45, 48))\n    end\n    done = 2 break\n  end\nend\nelseif n then\n  done = redis.call('DEL', key)\nend\nlocal life = redis.pcall('PTTL', line)\nif life == -2 then\n  redis.pcall('DEL', key .. ':line:on')\nelseif type(life) == 'number' and life > 0 then\n  redis.pcall('PSETEX', key .. ':line:on', life, '')\nend\nreturn was == 1 and done or 0\x00must be more than 0\x00a whole number above 0\x00it refuses writes without its replicas: bring them back or, if it never fails over to one, run CONFIG SET min-replicas-to-write 0\x00link->connecting.address > 0\x00cluster->names.count == 0\x00seed != 0\x00lists->nodes[0] != 0\x00,|/\x00:\\/\\/\x00:/\x00%cvoter3/\x00valkey://\x00unix://\x00valkeys://\x00; if that port uses TLS, write rediss://\x00name: contains ',', ';' or '|': list all Sentinels before the name, and begin any other node with redis://\x00expected NAME = VALUE, or else a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00URL of node %u: a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, without spaces or a final comma, and begin any other node with redis://\x00valkey+cluster://\x00valkeys+cluster://\x00rediss+cluster://\x00scheme: expected redis://, rediss://, valkey://, valkeys:// or unix://, or else redis+sentinel:// or redis+cluster://\x00valkey+sentinel://\x00valkeys+sentinel://\x00rediss+sentinel://\x00redis+sentinel://\x00-*=+_~.\x00Acquires under way.\x00Connections that were closed or lost.\x001 if the node is connected and answering, and its votes count.\x00Commands sent.\x00Leases handed over within the client.\x00Commands not answered yet.\x00Lock objects.\x00Answers that were errors.\x001 if the node is believed to be able to grant locks.\x00Time from sending a command to receiving its answer.\x00Attempts that failed, by reason.\x00Answers that came too late.\x00Leases that ended without a release.\x00Attempts to acquire a lease.\x00Lease extensions, by outcome.\x00Commands not answered in time.\x00Connections that became usable.\x00Leases acquired after a notification from a node.\x00Acquires that had to wait, by waiting method.\x00Leases that are valid.\x00Leases released.\x00Leases acquired.\x00Releases that the node has not confirmed.\x00Releases that a node has not confirmed.\x00Answers, errors included.\x00Verbatim string 4 bytes of content type are missing or incorrectly encoded.\x000123456789abcdefABCDEF:.\x00127.\x00is set, but names no node: expected URL,URL,...\x00allkeys-\x00redlock-\x00volatile-\x00--\x00 \t{,\x00?&;,\x00-_.:@+,\x00*append*\x00&redlock:wake:*\x00%.*s://***\x00 (old list: %zu of %zu, needs %zu; new list: %zu of %zu, needs %zu)\x00password: missing (user:password@host, or :password@host)\x00port: expected a number from 1 to 65535 (an IPv6 address goes in brackets)\x00 (if the old nodes are gone for good, restart this process with only the new ones)\x00certificate is from an unknown CA (%s)\x00%s (%s, process %s of %s)\x00 (a single remote server)\x00 (all nodes are needed until the restart guard is over)\x00 (to see its type, grant +type to the ACL user)\x00expected exactly one %s (and %% for a percent sign)\x00(null)\x00token: not for readers (shared)\x00 (%zu of %zu needed)\x00replaced node, votes in %llu s (its address has passed to a server with other data)\x00!(c->flags & REDIS_IN_CALLBACK)\x00query: sentinel_username or sentinel_password is too long, or has a bad %-escape (write % as %25)\x00user: too long, or a bad %-escape (write % as %25)\x00password: too long, or a bad %-escape (write % as %25)\x00local t = redis.call('TIME')\nlocal now = t[1] * 1000000 + t[2]\nlocal shown = string.format('%.0f', now)\nlocal function read_login()\n  local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}\n  login.process = string.sub(login.run_id, 1, 8)\n  login.life = login.process .. login.promotion\n  local first, number, life, ago = string.match(ARGV[5], '^(%S+) (%d+) (%S+) ?(%d*)$')\n  login.seen = {first = first, number = tonumber(number), life = life, ago = tonumber(ago) or 0}\n  return login\nend\nlocal function read_incarnation()\n  local text = redis.call('GET', KEYS[1]) or ''\n  local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')\n  if born and tonumber(born) > now then born = shown end\n  return {text = text, run_id = run_id, born = born, synced = synced}\nend\nlocal function read_lives(old)\n  local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}\n  local usable = type(text) ~= 'table'\n  if old.born and usable and text then\n    for word in string.gmatch(text, '%S+') do recent[#recent + 1] = word end\n  end\n  local first = table.remove(recent, 1)\n  local count = tonumber(table.remove(recent, 1) or 0)\n  return {text = text, usable = usable, first = first, count = count, recent = recent}\nend\nlocal function was_rolled_back(login, lives)\n  local seen = login.seen\n  if not seen.first or seen.first ~= lives.first then return false end\n  if seen.number > lives.count then return true end\n  local listed = lives.recent[#lives.recent - lives.count + seen.number]\n  return listed ~= nil and listed ~= seen.life\nend\nlocal function promotion_differs(login, lives)\n  local last = lives.recent[#lives.recent]\n  return last and last ~= login.life and string.sub(last, 1, 8) == login.process\nend\nlocal function was_promoted(login, lives)\n  return login.promotion ~= '' and lives.usable\n    and (#lives.recent == 0 or promotion_differs(login, lives))\nend\nlocal function has_all_writes(login, old)\n  return old.run_id == login.run_id\n    or old.synced == '1' and login.synced == '1' and login.loaded == '1'\nend\nlocal function judge(login, old, lives)\n  local rolled_back = was_rolled_back(login, lives)\n  local kept = old.born and has_all_writes(login, old)\n    and not rolled_back and not was_promoted(login, lives)\n  return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}\nend\nlocal function add_life(login, old, lives, verdict)\n  if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end\n  if not verdict.kept or not lives.first then lives.first, lives.recent = login.life, {} end\n  if lives.recent[#lives.recent] ~= login.life then\n    lives.count = lives.count + 1\n    table.insert(lives.recent, login.life)\n    if #lives.recent > 8 then table.remove(lives.recent, 1) end\n  end\nend\nlocal function store(login, old, lives, born)\n  local text = login.run_id .. ':' .. born .. ':' .. login.synced\n  local head = lives.first .. ' ' .. lives.count .. ' '\n  local list = head .. table.concat(lives.recent, ' ')\n  local listed = lives.usable\n  if text ~= old.text or lives.usable and list ~= lives.text then\n    local result = redis.pcall('SET', KEYS[1], text)\n    if result.err and not string.find(result.err, 'OOM', 1, true) then return result end\n    listed = not redis.pcall('SET', KEYS[1] .. ':lives', list).err\n    if not listed then redis.pcall('SET', KEYS[1], text) end\n  end\n  return {born, shown, listed and head .. login.life or ''}\nend\nlocal function has_lost_data(old, lives, verdict)\n  local reset_now = old.born and not verdict.kept\n  local reset_before = lives.count > #lives.recent\n  local deleted = not old.born and lives.usable and lives.text\n  return reset_now or reset_before or deleted\nend\nlocal longest_lease, backdate_by = ARGV[6], ARGV[7]\nlocal login, old = read_login(), read_incarnation()\nif old.born and login.run_id == '' then return {old.born, shown, ''} end\nlocal lives = read_lives(old)\nlocal verdict = judge(login, old, lives)\nlocal promoted = promotion_differs(login, lives)\nadd_life(login, old, lives, verdict)\nif old.born and verdict.born + longest_lease <= now then return {'votes', shown, ''} end\nif promoted or has_lost_data(old, lives, verdict) then return {'used', shown, ''} end\nif backdate_by == '' then return {'new', shown, ''} end\nreturn store(login, old, lives, string.format('%.0f', now - backdate_by))\x00%s, %s:%d, %s()\x00created by the parent process: create a client after fork() or daemon()\x00its thread exited without calling redlock_mutex_unlock()\x00; %u not shown (see 'redlock status')\x00local function owner_of(key)\n  local owner, may = redis.pcall('GET', key), redis.acl_check_cmd\n  if type(owner) ~= 'table' or not string.find(owner.err, 'WRONGTYPE', 1, true)\n    or redis.call('PTTL', key) < 0 then return owner end\n  may = not may or select(2, pcall(may, 'TYPE', key)) == true\n  return 'redlock:other-type', may and redis.pcall('TYPE', key).ok or ''\nend\nlocal out, queue, readers = {}, {}, 0\nlocal function tell(kind, number, ms, token)\n  local ours = #token == 32 and not string.find(token, '[^g-v]')\n  local head = string.sub(token, 1, ours and 16 or math.min(8, math.floor(#token / 2)))\n  out[#out + 1] = string.format('%s %d %.0f %s %s', kind, number, ms,\n    string.sub(redis.sha1hex(token), 1, 8), (string.gsub(head, '[^!-~]', '?')))\nend\nlocal function look(kind, number, key)\n  local owner = owner_of(key)\n  if type(owner) ~= 'string' then return owner end\n  local line = redis.pcall('ZRANGE', key .. ':line', 0, 999, 'WITHSCORES')\n  if not line.err and #line > #queue then queue = line end\n  if owner ~= 'redlock:shared' then tell(kind, number, redis.call('PTTL', key), owner) end\n  return owner\nend\nlocal key = KEYS[1]\nlocal owner = look('h', 0, key)\nif type(owner) == 'table' then return owner end\nif owner == 'redlock:shared' then\nlocal t = redis.call('TIME')\nlocal now = t[1] * 1000 + math.floor(t[2] / 1000)\n  local set = redis.call('ZRANGE', key .. ':readers', 0, 999, 'WITHSCORES')\n  for i = 1, #set, 2 do\n    if set[i + 1] - now > 0 then\n      readers = readers + 1\n      if readers <= 100 then tell('r', 0, set[i + 1] - now, set[i]) end\n    end\n  end\nend\nlocal at = #key - ARGV[1]\nfor i = 0, 63 do look('p', i, string.sub(key, 1, at) .. '#' .. i .. string.sub(key, at + 1)) end\nfor i = 1, math.min(#queue, 200), 2 do tell('w', 0, queue[i + 1], string.sub(queue[i], 1, 32)) end\nout[#out + 1] = string.format('n %d %d', readers, #queue / 2)\nreturn table.concat(out, '\\n')\x00expected nodes on both sides of '|'\x00all locks must be in one slot of the Cluster: remove the braces from the key format, or put a fixed hash tag before the name, as in '{locks}%s'\x00grant its ACL user access to the key, or give all clients a key format with a prefix that the user may access, such as 'app:%s'\x00is not a master: its role is '%s'\x00NOPERM this user has no permissions to run the 'hello'\x00'eval'\x00wait for the failover or the migration to finish; if none is under way, run 'redis-cli --cluster check'\x00'accept' or 'refuse'\x00'tell', 'refuse' or 'ignore'\x00'on', 'off' or 'durable'\x00'evalsha'\x00host: '[' without ']'\x00host: text after ']'\x00user: missing before '@'\x00name: contains '&' or '=': begin the parameters with '?'\x00 \t\r\n;|&+\\\"'\x00 \t\"'\x00lock '\x00the '\x00-_.:/[]@%\x000123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.:%\x00:@/?#\x00:/?#\x00,/?#\x00&#\x00\"\\x%02x\"\x00\"\\t\"\x00!rlk_is_elsewhere(lock->client) && \"from a thread other than the event loop's\"\x00\"\\r\"\x00\"\\n\"\x00!client->closing.gone && \"this client was already closed\"\x00!(lock->is_permit ? rlk_permit_of(lock)->freed : lock->core.freed) && \"this lock was already freed\"\x00\"\\%c\"\x00\"%c\"\x00\"\\b\"\x00\"\\a\"\x00\\\"\x00=\"\x00} \x00,;| \x00%s %u \x00export \x00at the announced address \x00 has no \x00lacks the permission \x00 of \x00has the type \x00 and \x00or restarted \x00does not answer as a \x00ERR \x00-----BEGIN \x00MOVED \x00; \x00line %u: \x00. Next: \x00no credentials: \x00CLUSTER FORGET on all the others, for each of these IDs: \x00lacks the permission %s: \x00warning: \x00, cannot vote: \x00the slot of the locks is unavailable: \x00...': \x00: unreachable, \x00%llu.%06llu\n\x00%llu\n\x00# HELP redlock_%s %s\n# TYPE redlock_%s %s\n\x00Support for formatting long double values is currently disabled.\nTo enable it, add -lc-printscan-long-double to the link command.\n\x00,;| \n\x00+OK\r\n\x00 \t\x00\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x05\x00\x00\x00\t\x00\x00\x00\x11\x00\x00\x00\xff\xff\xff\xff\xfd\xff\xff\xff\xfb\xff\xff\xff\xf7\xff\xff\xff\xef\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\xe9\xa4\x00\x00\x01\x00\x00\x00\xccx\x00\x00?\x00\x00\x00\xe0\x9b\x00\x00@\x00\x00\x00\xb2g\x00\x009\x00\x00\x00\f\x85\x00\x00:\x00\x00\x00\xdc\"\x01\x00;\x00\x00\x00\xd6\xc5\x00\x00<\x00\x00\x00)\xb8\x00\x00=\x00\x00\x00V\xa0\x00\x00>\x00\x00\x00\x92u\x00\x001\x00\x00\x00\xb3\xa8\x00\x002\x00\x00\x00Ѣ\x00\x00!\x00\x00\x00T}\x00\x00\x12\x00\x00\x001\x04\x00\x00\x1a\x00\x00\x00\x9f\"\x01\x00\x19\x00\x00\x00\xa3\xd5\x00\x00\x1b\x00\x00\x00\xf0\xc6\x00\x00$\x00\x00\x00i\x95\x00\x00%\x00\x00\x00{v\x00\x00&\x00\x00\x00W\x96\x00\x006\x00\x00\x00S\xb8\x00\x007\x00\x00\x00g\xa0\x00\x004\x00\x00\x00q\xa0\x00\x003\x00\x00\x00E\xa0\x00\x005\x00\x00\x00\x10\xcb\x00\x00\x1e\x00\x00\x00͗\x00\x00 \x00\x00\x00ss\x00\x00\"\x00\x00\x00n\x96\x00\x00#\x00\x00\x00\x81f\x00\x00\n\x00\x00\x00>\xa9\x00\x00\a\x00\x00\x00dm\x00\x00\v\x00\x00\x00\x12\xea\x00\x00\f\x00\x00\x00\x86\xab\x00\x00\r\x00\x00\x00T\xab\x00\x00\r\x00\x00\x00\xf7\xe5\x00\x00\x0e\x00\x00\x00\r\x8e\x00\x00\x0e\x00\x00\x00\x03\xe5\x00\x00\x0f\x00\x00\x00\x96\xc5\x00\x00\x0f\x00\x00\x00\x9df\x00\x008\x00\x00\x00\xe6\x93\x00\x00\t\x00\x00\x00\x02s\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x97\xc3\x00\x00\x02\x00\x00\x00\x84\xc3\x00\x00\x02\x00\x00\x00\xb7\xb7\x00\x00\x03\x00\x00\x00\x87\xc6\x00\x00\x04\x00\x00\x00p\xb8\x00\x00\x05\x00\x00\x00\x19l\x00\x00\x05\x00\x00\x00C\x81\x00\x00\x06\x00\x00\x00\xe1\xc4\x00\x00\x10\x00\x00\x00\xc6\xc2\x00\x00\x11\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xbbm\x00\x00\x01\x00\x00\x00M\xa3\x00\x00\xddp\x00\x00\x00\x00\x00\x00\rr\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x02\xa3\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x19q\x00\x00ݫ\x00\x00\x00\x00\x00\x00\x06\xc3\x00\x00\xd6\xd6\x00\x00\x00\x00\x00\x00d\xaa\x00\x00\x91\xd8\x00\x00\x00\x00\x00\x00\xaa\xc3\x00\x00\x0e\xd7\x00\x00\x01\x00\x00\x00!\x00\x00\x00\"\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00\x00\x00\x00\x00#\x00\x00\x00$\x00\x00\x00%\x00\x00\x00&\x00\x00\x00'\x00\x00\x00(\x00\x00\x00)\x00\x00\x00*\x00\x00\x00+\x00\x00\x00,\x00\x00\x00-\x00\x00\x00.\x00\x00\x00/\x00\x00\x00ghijklmnopqrstuv\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\xa5\xb4\x00\x00\v\x00\x00\x00;m\x00\x00?\x00\x00\x00\x16m\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\x00\x00\xc0\xe0\x00\x00\x80\x00\x00\x00\xe0\xf0\x00\x00\x00\b\x00\x00\xf0\xf8\x00\x00\x00\x00\x01\x00\x87\xa3\x00\x00\x02\x98\x00\x00\x95\xfd\x00\x00\b\x00\x00\x00R\xa4\x00\x00\x02\x98\x00\x00>\x00\x01\x00\x10\x00\x00\x00\xee\xa3\x00\x00\x02\x98\x00\x00\xf3\xfd\x00\x00\x18\x00\x00\x00s\xa3\x00\x00\x02\x98\x00\x00\x14\xff\x00\x00 \x00\x00\x00:\xa4\x00\x00\x02\x98\x00\x00\x98\xfe\x00\x00(\x00\x00\x00ڣ\x00\x00\x02\x98\x00\x003\xff\x00\x000\x00\x00\x00ã\x00\x00\x02\x98\x00\x000\xfd\x00\x008\x00\x00\x00\xabr\x00\x00\x95\xb8\x00\x00\xca\xfd\x00\x00@\x00\x00\x00Fw\x00\x00\x95\xb8\x00\x00\xec\xff\x00\x00H\x00\x00\x00no such setting: the settings are \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x003\x00\x00\x004\x00\x00\x00\x01\x00\x00\x00a server with another ID answers at this address\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00out of memory\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the master has changed since the login\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00the group has a new master\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer in time\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00its group has not confirmed this master lately\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xc0-\x01\x00.\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\t\x00\x00\x00no answer; connecting again\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00C\x00\x00\x00D\x00\x00\x00WRONGTYPE\x00\x00\x00X\x00\x00\x00Y\x00\x00\x00a\x00\x00\x00b\x00\x00\x00c\x00\x00\x00d\x00\x00\x00e\x00\x00\x00\xfa\xff\xff\xff\xfb\xff\xff\xff\xfa\xff\xff\xffn\x00\x00\x00\x00\x00\x00\x00o\x00\x00\x00\x01\x00\x00\x00connection lost: the server answers only on other connections\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too long for a user and a password: each must be shorter than 64 KiB\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00start time unknown: it cannot vote for a fencing token\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00K\xbf\x00\x00V\xd5\x00\x00Ui\x00\x00`i\x00\x00N\x1f\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00^\xd3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\n\x00\x00\x00\v\x00\x00\x00\n\x00\x00\x00\x15\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0f\x00\x00\x00\r\x00\x00\x00\x15\x00\x00\x00\x10\x00\x00\x00\x0e\x00\x00\x00X \x00\x00p\x00\x00\x00q\x00\x00\x00r\x00\x00\x00s\x00\x00\x00t\x00\x00\x00u\x00\x00\x00\x90\x1e\x00\x00')\x00\x00\x1c)\x00\x00\x8d\x97\x00\x00\x1d\xea\x00\x009\xe9\x00\x00\x7f\x00\x00\x00\x00\x00\x00\x00}\x00\x00\x00\x01\x00\x00\x00cannot send: out of memory, or closing\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x98\xa5\x00\x00\xac$\x01\x00\x00\x00\x00\x00Ȣ\x00\x00\x9a\xc2\x00\x00\x00\x00\x00\x00Ȣ\x00\x00\xf1\x97\x00\x00\x01\x00\x00\x00Ȣ\x00\x00)\xb5\x00\x00\x01\x00\x00\x00Ȣ\x00\x00@}\x00\x00\x01\x00\x00\x00\x8d\x97\x00\x00\xa4\x84\x00\x00\x00\x00\x00\x00\a\x00\x00\x00cannot resolve the name: no answer from DNS yet\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00too many connections to list\x00\x00\x00\x00\n\x00\x00\x00unexpected reply\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00*1\r\n$4\r\nPING\r\n\x00\x00y\xd3\x00\x00\x15\x00\x00\x00P\xdb\x00\x00\x17\x00\x00\x00\xb7\xd6\x00\x00\x19\x00\x00\x00)\xdb\x00\x00\x19\x00\x00\x00G\xcd\x00\x00\x1f\x00\x00\x00\xd5\xd5\x00\x00\x1f\x00\x00\x00\xc1\xdc\x00\x00'\x00\x00\x00\xdd\xdc\x00\x00)\x00\x00\x00\xbe\xd6\x00\x00*\x00\x00\x00X\xd4\x00\x00+\x00\x00\x00M\xd3\x00\x00/\x00\x00\x00_\xe3\x00\x000\x00\x00\x00A\xdb\x00\x00-\x00\x00\x00\xe0\xd5\x00\x00-\x00\x00\x00\xc9\xd5\x00\x00-\x00\x00\x00\xe9\xdc\x00\x00,\x00\x00\x00O\xbf\x00\x00\x1c\x00\x00\x00\xad\xba\x00\x00\x13\x00\x00\x00(w\x00\x00\x14\x00\x00\x00e\xbc\x00\x00\x16\x00\x00\x00`s\x00\x00\x18\x00\x00\x00P\xbc\x00\x00\x18\x00\x00\x00w\xa8\x00\x00(\x00\x00\x00y\xba\x00\x00.\x00\x00\x00ո\x00\x00\x1d\x00\x00\x00\x93g\x00\x000\x00\x00\x00|\x9d\x00\x00-\x00\x00\x00\x88\xba\x00\x00-\x00\x00\x00G\xba\x00\x00-\x00\x00\x00\xee\x8d\x00\x00\n\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x1f\x9d\x00\x00\x1f\x9d\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x8d\xa2\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xfd\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Rs\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x05\xad\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xc6\x00\x00\xf3\xac\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00Mi\x00\x00\xfd\xc6\x00\x00\x0e\xad\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe2\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00Mi\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ߡ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00פ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xeb\xac\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00\xfd\xc6\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\xf3\xac\x00\x00ߡ\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\u0378\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbcu\x00\x00\xbcu\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfd\xa2\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x95\xa2\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\xa3\xa0\x00\x00\xed\xa0\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x9f\xb4\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xd9s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00[s\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00`\xae\x00\x00\xe0\xe8\x00\x00\xe05\x01\x00\x18\x00\x00\x00k\xea\x00\x00\x1b\xbc\x00\x00@6\x01\x00\x0e\x00\x00\x00\xa9;\x00\x00\xb7\xe8\x00\x00x6\x01\x00!\x00\x00\x002)\x00\x00V\xc8\x00\x00\xfc6\x01\x00\n\x00\x00\x00\xc1C\x00\x00-\xc8\x00\x00$7\x01\x00\x0e\x00\x00\x00Z\x04\x00\x00\xf2\xbb\x00\x00\\7\x01\x00\x02\x00\x00\x00\x9a\x1e\x00\x00\xbd\xe7\x00\x00d7\x01\x00\r\x00\x00\x00\x88\x16\x01\x00e\xe8\x00\x00\x987\x01\x00\x1e\x00\x00\x00\x8b\x18\x00\x00`\xe9\x00\x00\x108\x01\x00!\x00\x00\x00B:\x00\x00a\xc9\x00\x00\x948\x01\x00\b\x00\x00\x00\xcb+\x00\x00<\xe8\x00\x00\xb48\x01\x00\v\x00\x00\x00\x1c\xed\x00\x00\xe6\xe7\x00\x00\xe08\x01\x00\n\x00\x00\x000\x8e\x00\x00+\xea\x00\x00\b9\x01\x00\x19\x00\x00\x00\x87-\x00\x00\x8e\xe8\x00\x00l9\x01\x00J\x00\x00\x00=\n\x00\x00\x8a\xc9\x00\x00\x94:\x01\x00S\x00\x00\x00e\xee\x00\x00\x13\xe8\x00\x00\xe0;\x01\x00\x11\x00\x00\x00\xdf\xf1\x00\x00ɻ\x00\x00$<\x01\x00(\x00\x00\x00@\xbd\x00\x006\xf1\x00\x00\xc4<\x01\x00\x05\x00\x00\x00\xd6\x04\x01\x00\x89\xca\x00\x00\xd8<\x01\x00\x0e\x00\x00\x00w&\x00\x00\x94\xe7\x00\x00\x10=\x01\x00\v\x00\x00\x00n!\x00\x008\xc9\x00\x00<=\x01\x00\x1b\x00\x00\x00an error without a message\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00, with args beginning with\x00run the '\x00user_script:\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xad\x00\x00\x00\xae\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789abcdef\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\xfc\x00\x00\x00\x00\x00\x00\x00\x00\x00\x009\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\xfd\xf9\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\xfa\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\a\xfa\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\xfd\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xef\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\xb7\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00@\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\xc8\xfc\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\xdb\xfc\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x1b\xfc\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00-\xfc\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00password=\x00\x00\x00\xac$\x01\x00\x00\x00\x00\x00\x10\x00\x00\x00@\x00\x00\x00 \x00\x00\x00@\x00\x00\x00@\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00expected a duration: 500ms, 10s, 1m30s, 2h, 1d or plain seconds\x00the duration is too long\x00\x00\x00\x00\x00\x00\x00\x00\xf2|\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00Ѝ\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x004\xc9\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x009\xbd\x00\x00\x00\x00\x00\x00\xe8\x03\x00\x00\x00\x00\x00\x00\x8b\xa2\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x14\xa0\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\xaa\xaa\x00\x00\x00\x00\x00\x00`\xea\x00\x00\x00\x00\x00\x00\x95\xa7\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00ҍ\x00\x00\x00\x00\x00\x00\x80\xee6\x00\x00\x00\x00\x00\xe5\xc8\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00Ai\x00\x00\x00\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00:... (a URL, not a path)\x00\x00\x00\x00\x00\x00\x00\x00 B\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00%B\x01\x00\x04\x00\x00\x00\x00\x00\x00\x00\x04\x00\x00\x00\x06\x04\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x03\x00\x00\x00\x03\x04\x00\x00\x02\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00\x04\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\xff\xfe\x00\x00\x00\x00\x00\xfe\xff\x00\x00\xc0\xe0\xf0password=\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80\x00\x00\x00\x00\b\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00@\xd9\x00\x00|\xd9\x00\x00u\xa1\x00\x00\x06\xb4\x00\x00\xf6\xa0\x00\x00\xba\x96\x00\x00Iq\x00\x00\x82q\x00\x00\x17\xad\x00\x00xm\x00\x00\x00}\x00\x007g\x00\x00\xc9k\x00\x00\xdb\xe4\x00\x00\xa4\xab\x00\x00@\xb4\x00\x00\x1d\x9f\x00\x00\xbd\xd8\x00\x00\xdaz\x00\x00+\xb6\x00\x00g\xb6\x00\x00\xf3\xcd\x00\x00\xdc\xd9\x00\x00|\xd4\x00\x00\xac\x1e\x01\x00\f\x99\x00\x00&r\x00\x00\xfe\xd9\x00\x00r\xda\x00\x00a\xda\x00\x00\x03\xc7\x00\x00\x98\xc1\x00\x00\xe3f\x00\x00\x8e\x9b\x00\x00\xf8y\x00\x00lC\x00\x00\x0e\x97\x00\x00\xb6\xca\x00\x00z\x96\x00\x00\x97\xa7\x00\x00zB\x00\x00\x0e\xf9\x00\x00\x00\x00\x00\x00_\xbf\x00\x00\xb3\xd9\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00\x97\xbf\x00\x00_\x81\x00\x00_\x81\x00\x00\x1ch\x00\x00_\x81\x00\x00\xffg\x00\x00\xa8\x93\x00\x00\x05\xc0\x00\x00\x87z\x00\x00\x8b\x95\x00\x00(\x99\x00\x00\x8c\x1f\x01\x00_\x81\x00\x00k~\x00\x00\x04\x9b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9et\x00\x00\xa9t\x00\x00\x05\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ε\x00\x00\x1d\xcb\x00\x00\x06\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xaf\xb5\x00\x00\xb2m\x00\x00\x06\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa2\xb5\x00\x00/g\x00\x00\x06\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbd\xb5\x00\x00\r\xb6\x00\x00\a\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc5{\x00\x00\xa7\xa2\x00\x00\x01\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xc8\xf1\x00\x00\x01\x00\x00\x00\x00\\&\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc9{\x00\x00\xab\xa2\x00\x00\x02\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00\xb4{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x86{\x00\x00\tk\x00\x00\x02\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1d\xb5\x00\x00\x00\x00\x00\x00\x05\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D\xac\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc0\xa1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\xb0\xf1\x00\x00\x00\x00\x00\x00 \xa1\a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00rp\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00\x19\xe7\x00\x00\x00\x00\x00\x00c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x96{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x003{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00D{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xa3{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00Q{\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00b{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00s{\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00W\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x9dr\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00W\xea\x00\x00\x01\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ki\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xfa\xbc\x00\x00\x00\x00\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00D\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\v\xa0\x00\x00:\xa9\x00\x00!\xb8\x00\x00\x00\x00\x00\x00\r\xb8\x00\x00& \x01\x00P\xb9\x00\x00`\xb9\x00\x00\x03\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00O~\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xcfy\x00\x00\xe7y\x00\x00\x03\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x004n\x00\x00֫\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00ë\x00\x00\xf4\x1f\x01\x00m\xa6\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00!\xaa\x00\x00\x00\x00\x00\x00\x03\x00\x00\x00\x00\x00\x00\x00\xba\xa2\x00\x00֫\x00\x00\xb9\xac\x00\x00\x00\x00\x00\x00\xa0\xac\x00\x00\t \x01\x00\x00\x00\x00\x00\x10'\x00\x00`\xea\x00\x00\x10'\x00\x00\x00\x00\x00\x00\xd0\a\x00\x00\x14\x00\x00\x00\x05\x00\x00\x00\xfa\x00\x00\x002\x00\x00\x00\x88\x13\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\xb3\x8d\x00\x00ޤ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1c\x9d\x00\x00\x91}\x00\x00i\xac\x00\x00u\xa9\x00\x00:\xa9\x00\x00\v\xa0\x00\x00\xe4\xf9\x00\x004\xf1\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x000123456789ABCDEF\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xe5\xad\x00\x00|\xc3\x00\x00\x86\xc2\x00\x008\xa8\x00\x00\xf7\x8d\x00\x00mk\x00\x00p\xb8\x00\x00\x0f\xc2\x00\x00|\xdc\x00\x00\x9b\xe3\x00\x00\xf4\xe3\x00\x00\xc0\xe3\x00\x006\xcd\x00\x00e\xe3\x00\x00z\xe3\x00\x00\xae\xe3\x00\x00r\xcd\x00\x00\x8a\xe3\x00\x00`\xcd\x00\x00\xed\xd5\x00\x00Q\xe3\x00\x00(\xcd\x00\x00\xc2\xd6\x00\x00-\xdb\x00\x00E\xdb\x00\x00\x1f\xd7\x00\x00)\x16\x01\x00\u0605\x00\x00\xe1\x15\x01\x00\xab\xa0\x00\x00fy\x00\x00F\xc4\x00\x00\xb8\xc5\x00\x00o\xac\x00\x00`\xc2\x00\x00Ck\x00\x00\xbf\xaa\x00\x00\xa4\x99\x00\x00\xc2g\x00\x00\xbfB\x00\x00\x9an\x00\x00Ԥ\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xb2u\x00\x00\x03\x00\x00\x004\x00\x00\x00\x04\x00\x00\x00\x03\xb8\x00\x00\x03\x00\x00\x00H\x00\x00\x00\x04\x00\x00\x00\xe7\xb7\x00\x00\x03\x00\x00\x00L\x00\x00\x00\x04\x00\x00\x00ܷ\x00\x00\x03\x00\x00\x00P\x00\x00\x00\x04\x00\x00\x00\xf3\xb7\x00\x00\x03\x00\x00\x00l\x00\x00\x00\x04\x00\x00\x00\xaf\xa2\x00\x00\x00\x00\x00\x00\b\x00\x00\x00\x04\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x04\x00\x00\x00\x04\x00\x00\x00%k\x00\x00\x01\x00\x00\x00\x10\x00\x00\x00\x04\x00\x00\x00\x83\xb5\x00\x00\x03\x00\x00\x008\x00\x00\x00\x04\x00\x00\x00D\xac\x00\x00\x03\x00\x00\x00h\x00\x00\x00\x04\x00\x00\x00ʡ\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x04\x00\x00\x00\x87p\x00\x00\x00\x00\x00\x00\x18\x00\x00\x00\x04\x00\x00\x00/\xa0\x00\x00\x00\x00\x00\x00\x1c\x00\x00\x00\x04\x00\x00\x00ti\x00\x00\x00\x00\x00\x00 \x00\x00\x00\x04\x00\x00\x008\xa0\x00\x00\x00\x00\x00\x00$\x00\x00\x00\x04\x00\x00\x00}i\x00\x00\x00\x00\x00\x00(\x00\x00\x00\x04\x00\x00\x00\x16k\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x04\x00\x00\x00\xbar\x00\x00\x00\x00\x00\x00,\x00\x00\x00\x04\x00\x00\x00\x8ai\x00\x00\x00\x00\x00\x00X\x00\x00\x00\x04\x00\x00\x00\xfa\xbc\x00\x00\x04\x00\x00\x000\x00\x00\x00\x04\x00\x00\x00\xe7\xb9\x00\x00\x02\x00\x00\x00T\x00\x00\x00\x01\x00\x00\x00^~\x00\x00\x02\x00\x00\x00U\x00\x00\x00\x01\x00\x00\x00qz\x00\x00\x02\x00\x00\x00d\x00\x00\x00\x01\x00\x00\x00m\xa6\x00\x00\x04\x00\x00\x00x\x00\x00\x00\x04\x00\x00\x00\xfc|\x00\x00\x02\x00\x00\x00\x8b\x00\x00\x00\x01\x00\x00\x00W}\x00\x00\x05\x00\x00\x00\x88\x00\x00\x00\x01\x00\x00\x00\xb7\xbb\x00\x00\x05\x00\x00\x00\x89\x00\x00\x00\x01\x00\x00\x00d\xa1\x00\x00\x05\x00\x00\x00\x8a\x00\x00\x00\x01\x00\x00\x00\tq\x00\x00\x00\x00\x00\x00\xe0\x00\x00\x00\b\x00\x00\x00\xab\xa2\x00\x00\x01\x00\x00\x00\x94\x00\x00\x00\x04\x00\x00\x00\xbe\xa4\x00\x00\x01\x00\x00\x00\x98\x00\x00\x00\x04\x00\x00\x00\a\xc2\x00\x00\x01\x00\x00\x00\xa0\x00\x00\x00\b\x00\x00\x00\xc0i\x00\x00\x02\x00\x00\x00\xa8\x00\x00\x00\x01\x00\x00\x00\xf3\xba\x00\x00\x02\x00\x00\x00\xa9\x00\x00\x00\x01\x00\x00\x00\xe2\xa0\x00\x00\x03\x00\x00\x00\xac\x00\x00\x00\x04\x00\x00\x00;\xc5\x00\x00\x02\x00\x00\x00\xc0\x00\x00\x00\x01\x00\x00\x00\x8b\xc2\x00\x00\x02\x00\x00\x00\xcd\x00\x00\x00\x01\x00\x00\x00\x0eq\x00\x00\x01\x00\x00\x00\xd0\x00\x00\x00\b\x00\x00\x00>w\x00\x00\x01\x00\x00\x00\xd8\x00\x00\x00\x04\x00\x00\x00\r\xa8\x00\x00\x05\x00\x00\x00\xe8\x00\x00\x00\x01\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00`\x00\x00\x00 \x00\x00\x00@\x00\x00\x00\x80\x00\x00\x00\xc0\x00\x00\x00\xc0\x00\x00\x00\xa0\x00\x00Success\x00Illegal byte sequence\x00Domain error\x00Result not representable\x00Not a tty\x00Permission denied\x00Operation not permitted\x00No such file or directory\x00No such process\x00File exists\x00Value too large for data type\x00No space left on device\x00Out of memory\x00Resource busy\x00Interrupted system call\x00Resource temporarily unavailable\x00Invalid seek\x00Cross-device link\x00Read-only file system\x00Directory not empty\x00Connection reset by peer\x00Operation timed out\x00Connection refused\x00Host is unreachable\x00Address in use\x00Broken pipe\x00I/O error\x00No such device or address\x00No such device\x00Not a directory\x00Is a directory\x00Text file busy\x00Exec format error\x00Invalid argument\x00Argument list too long\x00Symbolic link loop\x00Filename too long\x00Too many open files in system\x00No file descriptors available\x00Bad file descriptor\x00No child process\x00Bad address\x00File too large\x00Too many links\x00No locks available\x00Resource deadlock would occur\x00State not recoverable\x00Previous owner died\x00Operation canceled\x00Function not implemented\x00No message of desired type\x00Identifier removed\x00Link has been severed\x00Protocol error\x00Bad message\x00Not a socket\x00Destination address required\x00Message too large\x00Protocol wrong type for socket\x00Protocol not available\x00Protocol not supported\x00Not supported\x00Address family not supported by protocol\x00Address not available\x00Network is down\x00Network unreachable\x00Connection reset by network\x00Connection aborted\x00No buffer space available\x00Socket is connected\x00Socket not connected\x00Operation already in progress\x00Operation in progress\x00Stale file handle\x00Quota exceeded\x00Multihop attempted\x00Capabilities insufficient\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00u\x02N\x00\xd6\x01\xe2\x04\xb9\x04\x18\x01\x8e\x05\xed\x02\x16\x04\xf2\x00\x97\x03\x01\x038\x05\xaf\x01\x82\x01O\x03/\x04\x1e\x00\xd4\x05\xa2\x00\x12\x03\x1e\x03\xc2\x01\xde\x03\b\x00\xac\x05\x00\x01d\x02\xf1\x01e\x054\x02\x8c\x02\xcf\x02-\x03L\x04\xe3\x05\x9f\x02\xf8\x04\x1c\x05\b\x05\xb1\x02K\x05\x15\x02x\x00R\x02<\x03\xf1\x03\xe4\x00\xc3\x03}\x04\xcc\x00\xaa\x03y\x05$\x02n\x01m\x03\"\x04\xab\x04D\x00\xfb\x01\xae\x00\x83\x03`\x00\xe5\x01\a\x04\x94\x04^\x04+\x00X\x019\x01\x92\x00\xc2\x05\x9b\x01C\x02F\x01\xf6\x05\x00\x00\x00\x00\x00\x00\x19\x00\n\x00\x19\x19\x19\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\v\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\x11\n\x19\x19\x19\x03\n\a\x00\x01\x1b\t\v\x18\x00\x00\t\x06\v\x00\x00\v\x00\x06\x19\x00\x00\x00\x19\x19\x19\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x19\x00\n\r\x19\x19\x19\x00\r\x00\x00\x02\x00\t\x0e\x00\x00\x00\t\x00\x0e\x00\x00\x0e\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x13\x00\x00\x00\x00\x13\x00\x00\x00\x00\t\f\x00\x00\x00\x00\x00\f\x00\x00\f\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x0f\x00\x00\x00\x04\x0f\x00\x00\x00\x00\t\x10\x00\x00\x00\x00\x00\x10\x00\x00\x10\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x11\x00\x00\x00\x00\t\x12\x00\x00\x00\x00\x00\x12\x00\x00\x12\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x1a\x00\x00\x00\x1a\x1a\x1a\x00\x00\x00\x00\x00\x00\t\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x17\x00\x00\x00\x00\x17\x00\x00\x00\x00\t\x14\x00\x00\x00\x00\x00\x14\x00\x00\x14\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x16\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x15\x00\x00\x00\x00\x15\x00\x00\x00\x00\t\x16\x00\x00\x00\x00\x00\x16\x00\x00\x16\x00\x000123456789ABCDEF\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x03\x04\x05\x06\a\b\t\xff\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f !\"#\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x01\x02\x04\a\x03\x06\x05\x00\x00\x00\x00\x00\x00\x00\n\x00\x00\x00d\x00\x00\x00\xe8\x03\x00\x00\x10'\x00\x00\xa0\x86\x01\x00@B\x0f\x00\x80\x96\x98\x00\x00\xe1\xf5\x05\x02\x00\x00\xc0\x03\x00\x00\xc0\x04\x00\x00\xc0\x05\x00\x00\xc0\x06\x00\x00\xc0\a\x00\x00\xc0\b\x00\x00\xc0\t\x00\x00\xc0\n\x00\x00\xc0\v\x00\x00\xc0\f\x00\x00\xc0\r\x00\x00\xc0\x0e\x00\x00\xc0\x0f\x00\x00\xc0\x10\x00\x00\xc0\x11\x00\x00\xc0\x12\x00\x00\xc0\x13\x00\x00\xc0\x14\x00\x00\xc0\x15\x00\x00\xc0\x16\x00\x00\xc0\x17\x00\x00\xc0\x18\x00\x00\xc0\x19\x00\x00\xc0\x1a\x00\x00\xc0\x1b\x00\x00\xc0\x1c\x00\x00\xc0\x1d\x00\x00\xc0\x1e\x00\x00\xc0\x1f\x00\x00\xc0\x00\x00\x00\xb3\x01\x00\x00\xc3\x02\x00\x00\xc3\x03\x00\x00\xc3\x04\x00\x00\xc3\x05\x00\x00\xc3\x06\x00\x00\xc3\a\x00\x00\xc3\b\x00\x00\xc3\t\x00\x00\xc3\n\x00\x00\xc3\v\x00\x00\xc3\f\x00\x00\xc3\r\x00\x00\xd3\x0e\x00\x00\xc3\x0f\x00\x00\xc3\x00\x00\f\xbb\x01\x00\f\xc3\x02\x00\f\xc3\x03\x00\f\xc3\x04\x00\f\xdb\x00\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x03\x00\x00\x00\x04\x00\x00\x00\x05\x00\x00\x00\x06\x00\x00\x00\x00\x00\x00\x00\a\x00\x00\x00\b\x00\x00\x00\t\x00\x00\x00\n\x00\x00\x00\f\x00\x00\x00\r\x00\x00\x00\x0e\x00\x00\x00\x0f\x00\x00\x00\x10\x00\x00\x00\x11\x00\x00\x00\x12\x00\x00\x00\x13\x00\x00\x00\x00\x00\x00\x00\x14\x00\x00\x00\x15\x00\x00\x00\x16\x00\x00\x00\x17\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xbf\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc3\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xc1\x00\x00\x00\xc0\x00\x00\x00 d\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00XX\x01\x00"
