@@ -29,6 +29,7 @@ struct sim_contender {
 	uint64_t protects_until_us;		 /* The job must not run again before then. */
 	uint64_t shown_since_us, shown_until_us; /* Nodes have shown it the key of a run. */
 	const struct sim_contender *shown;	 /* Of this one. */
+	uint64_t shown_expiry_us;		 /* When the last of those keys was to expire. */
 	uint64_t read_us[SIM_CONTENDERS_MAX]; /* When it first read a lasting key of each runner. */
 };
 

@@ -198,19 +198,23 @@ static void note_shown(struct sim_contender *contender, const struct sim_contend
 		       const struct sim_message *message)
 {
 	const struct rlk_survey *look = (const struct rlk_survey *)message->request->asker;
+	uint64_t lasts_us = rlk_us((uint64_t)message->answer.remaining_ms);
 	uint64_t *read_us = &contender->read_us[runner - contender->job->contenders];
 
-	if (*read_us == 0 && !look->told &&
-	    rlk_us((uint64_t)message->answer.remaining_ms) > long_enough_us(contender->job)) {
+	if (*read_us == 0 && !look->told && lasts_us > long_enough_us(contender->job)) {
 		*read_us = message->run_us;
 	}
-	/* A later lease has another token. */
-	if (contender->shown != runner ||
+	/* A later lease has another token. Law of silence: once the keys that it has seen have
+	 * expired, a machine no longer knows that it is waiting behind a run. */
+	if (contender->shown != runner || contender->shown_expiry_us < message->run_us ||
 	    contender->shown_since_us < runner->lock->leases[0].since_us) {
 		contender->shown = runner;
 		contender->shown_since_us = sim->now_us;
 	}
 	contender->shown_until_us = sim->now_us;
+	if (message->run_us + lasts_us > contender->shown_expiry_us) {
+		contender->shown_expiry_us = message->run_us + lasts_us;
+	}
 }
 
 void sim_job_answered(const struct sim_conn *conn, const struct sim_message *message)
