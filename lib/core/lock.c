@@ -213,7 +213,7 @@ void rlk_lock_told(struct rlk_lock *lock, enum rlk_event news, int status)
 	bool begins_lease = news == RLK_ACQUIRED || (news == RLK_EXTENDED && lock->adoption_untold);
 
 	if (begins_lease && status == 0) {
-		lock->adoption_untold = false;
+		lock->adoption_untold &= news != RLK_EXTENDED;
 	} else if (begins_lease) {
 		/* The user never had this lease, and must not be told of its end. */
 		rlk_event_withdraw_lease(lock);
