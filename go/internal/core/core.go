@@ -39777,36 +39777,44 @@ l1:
 	return v0
 }
 func (m *Module) _rlk_lock_told(v0, v1, v2 int32) {
-	var v3 int32
+	var v3, v4 int32
 	t0 := m.___stack_pointer
 	v3 = t0 - i32(16)
 	m.___stack_pointer = v3
 	mem := m.memory
-	switch v1 {
-	default:
-		goto l2
-	case 1:
-		t1 := int32(mem[uint64(uint32(v0))+179])
-		v1 = t1
-		if v2 != 0 {
-			goto l3
-		}
-		if v1&i32(255) != 0 {
-			goto l4
-		}
-	l3:
-		if v1&i32(255) == 0 {
+	{
+		switch v1 {
+		default:
 			goto l2
-		}
-		goto l5
-	case 0:
-		if v2 != 0 {
+		case 1:
+			t1 := int32(mem[uint64(uint32(v0))+179])
+			v4 = t1
+			if v2 != 0 {
+				goto l3
+			}
+			if v4&i32(255) != 0 {
+				goto l4
+			}
+		l3:
+			if v4&i32(255) == 0 {
+				goto l2
+			}
 			goto l5
+		case 0:
+			if v2 != 0 {
+				goto l5
+			}
 		}
+	l4:
+		t2 := int32(mem[uint64(uint32(v0))+179])
+		t3 := v0
+		var p4 int32
+		if v1 != i32(1) {
+			p4 = 1
+		}
+		mem[uint64(uint32(t3))+179] = byte(t2 & p4)
+		goto l2
 	}
-l4:
-	mem[uint64(uint32(v0))+179] = byte(i32(0))
-	goto l2
 l5:
 	m._rlk_event_withdraw_lease(v0)
 	mem = m.memory
