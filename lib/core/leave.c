@@ -55,8 +55,8 @@ static void pass_claim(struct rlk_attempt *attempt, unsigned node)
 }
 
 /* Forget the node in this lock. The node's keys have expired, since they were not extended after it
- * left the lists; or they now count for its heir. Its vote in lock->round stays: that round may
- * still go by the old lists. */
+ * left the lists, unless they are a record; or they now count for its heir. Its vote in lock->round
+ * stays: that round may still go by the old lists. */
 static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 {
 	uint32_t others = ~(UINT32_C(1) << node);
