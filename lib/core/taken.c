@@ -125,12 +125,13 @@ static bool may_have_changed(const struct rlk_taken *taken, const struct rlk_nod
 	return node->lost_us >= taken->lock->asked_us;
 }
 
-/* A release goes to a group's current master, but the other list may still lead to the former one.
- */
+/* A release goes to the node's current server, but another node may lead to the former one: if
+ * addresses have changed places, or if the other list has the former master of a group. */
 static bool may_have_left_key(const struct rlk_taken *taken, const struct rlk_node *node)
 {
-	return node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
-	       may_have_changed(taken, node);
+	return node->moved_us >= taken->lock->asked_us ||
+	       (node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
+		may_have_changed(taken, node));
 }
 
 /* Returns true if this lock is held back, and its own keys cannot form a quorum, even

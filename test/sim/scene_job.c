@@ -94,6 +94,23 @@ TEST(a_job_is_not_skipped_while_its_own_keys_may_be_a_quorum)
 	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), rlk_us(sim->config.max_ttl_ms));
 }
 
+/* Her releases may have missed their servers, so the keys that she sees could be her own. */
+TEST(nor_is_a_job_skipped_at_once_after_addresses_have_changed_places)
+{
+	struct sim_lock *lock;
+
+	scene(3);
+	scene_taken(0, 3, 90000);
+	lock = unless_held(alice);
+	ck_assert_int_eq(sim_acquire(lock, 100000), 0);
+	sim_run(100 * MS);
+	alice->leads_to[0] = 1;
+	alice->leads_to[1] = 0;
+	scene_break(0, 2);
+	ck_assert_int_eq(sim_heard(lock, RLK_ACQUIRED), REDLOCK_EHELD);
+	ck_assert_uint_ge(scene_took_us(lock, RLK_ACQUIRED), rlk_us(sim->config.max_ttl_ms));
+}
+
 TEST(a_job_that_waited_behind_a_possible_lease_does_not_run)
 {
 	struct sim_job *job;
