@@ -55685,8 +55685,8 @@ func (m *Module) _rlk_taken_init(v0, v1, v2 int32) {
 	store32(mem, uint64(uint32(v0))+28, uint32(i32(69)))
 }
 func (m *Module) fn554(v0 int32, v1 int64) {
-	var v2, v3, v4, v5, v6, v7, v8, v9, v10 int32
-	var v11 int64
+	var v2, v3, v4, v5, v6, v7, v8, v9, v10, v11 int32
+	var v12 int64
 	mem := m.memory
 	{
 		t0 := int32(load32(mem, uint64(uint32(v0))+32))
@@ -55766,57 +55766,63 @@ func (m *Module) fn554(v0 int32, v1 int64) {
 			}
 		l4:
 			t23 := int32(load32(mem, uint64(uint32(v0))+32))
-			v2 = t23
-			t24 := int32(load32(mem, uint64(uint32(v2))+220))
+			v7 = t23
+			t24 := int32(load32(mem, uint64(uint32(v7))+220))
 			t25 := int32(load32(mem, uint64(uint32(t24))+28))
 			v4 = t25
 			{
-				t26 := int32(load32(mem, uint64(uint32(v2))+216))
-				v7 = t26
-				t27 := int32(load32(mem, uint64(uint32(v7))+64))
+				t26 := int32(load32(mem, uint64(uint32(v7))+216))
+				v8 = t26
+				t27 := int32(load32(mem, uint64(uint32(v8))+64))
 				if t27 == 0 {
 					goto l5
 				}
-				t28 := int32(load32(mem, uint64(uint32(v7))+60))
-				v8 = t28
+				t28 := int32(load32(mem, uint64(uint32(v8))+60))
+				v9 = t28
 				v2 = i32(0)
 				v3 = i32(0)
 			l7:
 				{
 					t29 := int32(load32(mem, uint64(uint32(v0))+36))
-					t30 := m._rlk_attempt_owed_part(v8+v2, t29, i32(0), i32(0))
+					t30 := m._rlk_attempt_owed_part(v9+v2, t29, i32(0), i32(0))
 					mem = m.memory
-					v9 = i32_shl(t30, v3) | v4
-					v4 = i32(0)
+					v10 = i32_shl(t30, v3) | v4
+					v4 = i32(1)
 					{
-						t31 := int32(load32(mem, uint64(uint32(v7))+60))
-						v8 = t31
-						v10 = v8 + v2
-						t32 := int32(load32(mem, uint32(v10+i32(1560))))
-						if t32 == 0 {
+						t31 := int32(load32(mem, uint64(uint32(v8))+60))
+						v9 = t31
+						v11 = v9 + v2
+						t32 := int64(load64(mem, uint32(v11+i32(48))))
+						t33 := int32(load32(mem, uint64(uint32(v0))+32))
+						v7 = t33
+						t34 := int64(load64(mem, uint64(uint32(v7))+192))
+						v1 = t34
+						if uint64(t32) >= uint64(v1) {
 							goto l6
 						}
 						v4 = i32(0)
-						t33 := int32(load32(mem, uint32(v10)))
-						t34 := int32(load32(mem, uint32(t33+i32(76))))
-						if t34 == 0 {
+						t35 := int32(load32(mem, uint32(v11+i32(1560))))
+						if t35 == 0 {
 							goto l6
 						}
-						t35 := int64(load64(mem, uint32(v10+i32(1536))))
-						t36 := int32(load32(mem, uint64(uint32(v0))+32))
-						t37 := int64(load64(mem, uint64(uint32(t36))+192))
-						var p38 int32
-						if uint64(t35) >= uint64(t37) {
-							p38 = 1
+						t36 := int32(load32(mem, uint32(v11)))
+						t37 := int32(load32(mem, uint32(t36+i32(76))))
+						if t37 == 0 {
+							goto l6
 						}
-						v4 = p38
+						t38 := int64(load64(mem, uint32(v11+i32(1536))))
+						var p39 int32
+						if uint64(t38) >= uint64(v1) {
+							p39 = 1
+						}
+						v4 = p39
 					}
 				l6:
 					v2 = v2 + i32(1760)
-					v4 = v9 | i32_shl(v4, v3)
+					v4 = v10 | i32_shl(v4, v3)
 					v3 = v3 + i32(1)
-					t39 := int32(load32(mem, uint64(uint32(v7))+64))
-					if uint32(v3) < uint32(t39) {
+					t40 := int32(load32(mem, uint64(uint32(v8))+64))
+					if uint32(v3) < uint32(t40) {
 						goto l7
 					}
 				}
@@ -55824,25 +55830,24 @@ func (m *Module) fn554(v0 int32, v1 int64) {
 		l5:
 			v2 = i32(0)
 			{
-				t40 := int32(load32(mem, uint32(v0+i32(56))))
-				if t40 == 0 {
+				t41 := int32(load32(mem, uint32(v0+i32(56))))
+				if t41 == 0 {
 					goto l8
 				}
-				t41 := int32(load32(mem, uint64(uint32(v0))+32))
-				t42 := int32(load32(mem, uint64(uint32(t41))+224))
+				t42 := int32(load32(mem, uint64(uint32(v7))+224))
 				if t42 != 0 {
 					goto l8
 				}
-				t43 := int32(load32(mem, uint64(uint32(v7))+84))
+				t43 := int32(load32(mem, uint64(uint32(v8))+84))
 				v3 = t43 & v4
 				v3 = v3 - int32(uint32(v3)>>1)&i32(0x55555555)
 				v3 = int32(uint32(v3)>>2)&i32(0x33333333) + v3&i32(0x33333333)
-				t44 := int32(mem[uint32(v7+i32(92))])
+				t44 := int32(mem[uint32(v8+i32(92))])
 				if uint32(int32(uint32((int32(uint32(v3)>>4)+v3)&i32(252645135)*i32(16843009))>>24)) >= uint32(t44) {
 					goto l8
 				}
 				v2 = i32(1)
-				t45 := int32(load32(mem, uint32(v7+i32(88))))
+				t45 := int32(load32(mem, uint32(v8+i32(88))))
 				v3 = t45
 				if v3 == 0 {
 					goto l8
@@ -55850,7 +55855,7 @@ func (m *Module) fn554(v0 int32, v1 int64) {
 				v2 = v3 & v4
 				v2 = v2 - int32(uint32(v2)>>1)&i32(0x55555555)
 				v2 = int32(uint32(v2)>>2)&i32(0x33333333) + v2&i32(0x33333333)
-				t46 := int32(mem[uint32(v7+i32(93))])
+				t46 := int32(mem[uint32(v8+i32(93))])
 				var p47 int32
 				if uint32(int32(uint32((int32(uint32(v2)>>4)+v2)&i32(252645135)*i32(16843009))>>24)) < uint32(t46) {
 					p47 = 1
@@ -55877,9 +55882,9 @@ func (m *Module) fn554(v0 int32, v1 int64) {
 		t52 := int64(load64(mem, uint32(v0+i32(48))))
 		t53 := t51 + i32(96)
 		t54 := v0
-		v11 = v1 + t52
-		p55 := v11
-		if uint64(v11) < uint64(v1) {
+		v12 = v1 + t52
+		p55 := v12
+		if uint64(v12) < uint64(v1) {
 			p55 = i64(-1)
 		}
 		m._rlk_timer_set(t53, t54, p55)
