@@ -11,10 +11,9 @@ from processes import until
 class Connection:
     """One thread both reads and writes, because only the first call after a reset reports it."""
 
-    def __init__(self, client, port):
+    def __init__(self, client):
         self.client, self.muted, self.dropped, self.ended = client, False, b"", None
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        threading.Thread(target=self.run, args=(port,), daemon=True).start()
 
     def run(self, port):
         with self.client, socket.socket() as server:
@@ -70,4 +69,6 @@ class Relay:
     def accept(self, port):
         with contextlib.suppress(OSError):
             while True:
-                self.connections.append(Connection(self.listener.accept()[0], port))
+                connection = Connection(self.listener.accept()[0])
+                self.connections.append(connection)  # Before its client can get a reply.
+                threading.Thread(target=connection.run, args=(port,), daemon=True).start()
