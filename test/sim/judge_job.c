@@ -67,7 +67,7 @@ static uint64_t record_until_us(const struct sim_contender *contender)
 	uint32_t duration_ms = (uint32_t)((end_us - from_us) / 1000);
 
 	return sim_clock_when(&lock->client->clock,
-			      rlk_valid_until_us(from_us, duration_ms, sim->config.drift_ppm));
+			      from_us + sim_validity_us(lock->client, duration_ms));
 }
 
 void sim_judge_cut_short(struct sim_contender *contender)

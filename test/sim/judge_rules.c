@@ -6,7 +6,7 @@
  * held.
  *   3. A lock that loses its lease was warned, once.
  *   4. Only the holder of a lease or record sets its key again on a node; nothing is asked for that
- * has been released already.
+ *      has been released already.
  *   5. No client asks a node for its vote that may have forgotten an earlier vote.
  *   6. A lease passes from lock to lock of one client neither often nor long, and a reader's not at
  *      all.

@@ -252,9 +252,7 @@ static struct sim_lock *waits_for_an_unreadable_rival(uint32_t winner_ms)
 	scene(3);
 	scene_taken(1, 2, 300);
 	scene_stop(2, 3, SIM_KEEPS_ALL);
-	lock = unless_held(bob);
-	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
-	sim_run(100 * MS);
+	lock = bob_waits();
 	sim_pause(1);
 	sim_plant(0, JOB, "the winner", winner_ms);
 	sim_run(3 * S);
@@ -286,9 +284,7 @@ TEST(a_possible_lease_keeps_its_age_while_a_node_has_lost_its_key)
 
 	scene_guarded(1);
 	scene_taken(0, 1, 10000);
-	lock = unless_held(bob);
-	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
-	sim_run(100 * MS);
+	lock = bob_waits();
 	sim_replace(0, SIM_FORGETS_ALL, 3600 * S);
 	bob->links[0].seen.number = 0; /* Bob does not recognize the replacement. */
 	bob->nodes[0].occupant = (struct rlk_occupant){.born_us = 0};
@@ -307,9 +303,7 @@ TEST(a_possible_lease_keeps_its_age_when_its_key_appears_on_another_node)
 	scene_guarded(3);
 	scene_taken(1, 3, 10000);
 	scene_stop(2, 3, SIM_KEEPS_ALL);
-	lock = unless_held(bob);
-	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
-	sim_run(100 * MS);
+	lock = bob_waits();
 	sim_replace(1, SIM_FORGETS_ALL, 3600 * S);
 	bob->links[1].seen.number = 0;
 	sim_run(6 * S);
@@ -324,9 +318,7 @@ TEST(nor_does_a_job_that_could_not_look_for_long)
 
 	scene(3);
 	scene_taken(0, 3, 6000);
-	lock = unless_held(bob);
-	ck_assert_int_eq(sim_acquire(lock, 60000), 0);
-	sim_run(100 * MS);
+	lock = bob_waits();
 	sim_client_pause(bob);
 	sim_run(7 * S);
 	sim_client_resume(bob);
