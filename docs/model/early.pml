@@ -4,7 +4,7 @@
  * process, and guard, from the first log-in. A young node does not vote. After that, its vote is
  * early until the guard is over. A round is won by a majority of ordinary votes, or by all nodes.
  *
- * Clients here ask every node that is not young. Those of lib/core/early.c ask fewer, and older
+ * Clients here ask every node that is not young. Those of lib/core/early_votes.c ask fewer, and older
  * clients ask none in its guard. Both are covered, since a command may never be executed.
  *
  * Attempt 0 has a short TTL, and renews once, with repair. Attempt 1 has the longest TTL. A command

@@ -10,7 +10,7 @@
  * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
 #include "health.h"
 
-#include "../core/early.h"
+#include "../core/early_votes.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "lock_handle.h"

@@ -12,16 +12,16 @@
 #include <string.h>
 
 #include "../core/lock.h"
-#include "../core/taken.h"
+#include "../core/unless_held.h"
 #include "../text/resource_name.h"
 
 struct redlock_lock {
 	struct redlock_client *client;
-	struct rlk_wait *wait;	     /* For on_waiting, or NULL. */
-	struct rlk_taken *taken;     /* For unless_held, or NULL. */
-	uint64_t quorum_wait_ms;     /* 0: no limit of its own. */
-	struct redlock_mutex *mutex; /* The mutex that it belongs to, or NULL. */
-	const char *resource;	     /* Stored after the core. */
+	struct rlk_wait *wait;	       /* For on_waiting, or NULL. */
+	struct rlk_unless_held *taken; /* For unless_held, or NULL. */
+	uint64_t quorum_wait_ms;       /* 0: no limit of its own. */
+	struct redlock_mutex *mutex;   /* The mutex that it belongs to, or NULL. */
+	const char *resource;	       /* Stored after the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */

@@ -2,8 +2,8 @@
  *
  * A program gives an array of URLs; the element "|" ends the old list, and begins the new one. A
  * server that is in both is one node, and a URL with voters=3 is three. While a client runs, nodes
- * come and go (core/change.c). So a node keeps its index for as long as it is there, and reports
- * name those that are in a list, in the order of the lists. */
+ * come and go (core/node_change.c). So a node keeps its index for as long as it is there, and
+ * reports name those that are in a list, in the order of the lists. */
 #include "nodes.h"
 
 #include <string.h>

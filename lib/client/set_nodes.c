@@ -3,13 +3,13 @@
  *   the program gives new lists ---> the client connects to nodes that it has not got yet
  *     ---> a majority of each new list can vote ---> the new lists count, for every lock at once
  *
- * core/change.c makes the decisions. This file knows the addresses, and words the errors. */
+ * core/node_change.c makes the decisions. This file knows the addresses, and words the errors. */
 #include "set_nodes.h"
 
 #include <string.h>
 
 #include "../config/settings.h"
-#include "../core/change.h"
+#include "../core/node_change.h"
 #include "../redis/connect.h"
 #include "../redis/group/groups.h"
 #include "../text/restart_advice.h"
@@ -27,7 +27,7 @@
 #define WARN_AFTER_US 3000000
 
 struct call {
-	struct rlk_change change;
+	struct rlk_node_change change;
 	uint64_t warn_us;
 	redlock_quorum_cb cb;
 	void *data;
@@ -49,7 +49,7 @@ static int make_plan(const struct redlock_client *client, const struct rlk_parse
 			plan->same[i] |= (uint32_t)same << node;
 		}
 	}
-	switch (rlk_change_plan(&client->cluster, plan)) {
+	switch (rlk_node_change_plan(&client->cluster, plan)) {
 	case RLK_PLAN_NO_ROOM:
 		return rlk_error(
 			error, REDLOCK_EINVAL,
@@ -84,7 +84,7 @@ static void set_addresses(struct redlock_client *client, const struct rlk_parsed
 
 /* ---- The change ------------------------------------------------------------------------------ */
 
-static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int status)
+static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change, int status)
 {
 	struct redlock_client *client = RLK_CONTAINER_OF(cluster, struct redlock_client, cluster);
 	struct call *call = RLK_CONTAINER_OF(change, struct call, change);
@@ -103,7 +103,8 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int 
 
 /* Does @change need the votes of current nodes that are unreachable or, like a master that has
  * become a replica, barred from voting? */
-static bool needs_lost_nodes(const struct rlk_cluster *cluster, const struct rlk_change *change)
+static bool needs_lost_nodes(const struct rlk_cluster *cluster,
+			     const struct rlk_node_change *change)
 {
 	uint64_t now_us = rlk_now(cluster);
 	uint32_t lost = 0;
@@ -134,7 +135,7 @@ static void warn_if_stuck(struct redlock_client *client, struct call *call)
 
 void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_error *error)
 {
-	const struct rlk_change *change = client->cluster.changes;
+	const struct rlk_node_change *change = client->cluster.changes;
 
 	if (error != NULL && change != NULL && needs_lost_nodes(&client->cluster, change)) {
 		rlk_error(error, error->status, "%s; " RLK_RESTART_ADVICE, error->text);
@@ -153,7 +154,7 @@ bool rlk_set_nodes_check(struct redlock_client *client)
 }
 
 /* Name each node that cannot vote, and what to do about that. */
-static void say_too_few(struct redlock_client *client, const struct rlk_change *change,
+static void say_too_few(struct redlock_client *client, const struct rlk_node_change *change,
 			struct redlock_error *error)
 {
 	struct redlock_report report;
@@ -173,13 +174,13 @@ static void say_too_few(struct redlock_client *client, const struct rlk_change *
 bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 			 struct redlock_error *error)
 {
-	struct rlk_change *change = client->cluster.changes; /* Only the newest is pending. */
+	struct rlk_node_change *change = client->cluster.changes; /* Only the newest is pending. */
 	struct call *call = change != NULL ? RLK_CONTAINER_OF(change, struct call, change) : NULL;
 
 	if (call == NULL || call->data != data || rlk_client_refusal(client) != 0) {
 		return false;
 	}
-	switch (rlk_change_obstacle(&client->cluster, change)) {
+	switch (rlk_node_change_obstacle(&client->cluster, change)) {
 	case RLK_TOO_FEW_VOTERS:
 		say_too_few(client, change, error);
 		break;
@@ -219,7 +220,7 @@ static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *g
 	}
 	if (status == 0) {
 		set_addresses(client, given, &plan);
-		rlk_change_begin(&client->cluster, &call->change, &plan);
+		rlk_node_change_begin(&client->cluster, &call->change, &plan);
 		rlk_client_wake(client);
 	}
 	return status;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../core/early.h"
+#include "../core/early_votes.h"
 #include "../core/validity.h"
 #include "client.h"
 #include "report.h"

@@ -3,7 +3,7 @@
  * A process that has run for longer than any lease cannot have forgotten one in a restart. Its
  * uptime alone does not show that it has forgotten nothing, however: it may have been flushed, it
  * may be a promoted replica, it may have taken another server's place, and its clock may have been
- * set forward. Each of these leaves a trace in most cases. early.c deals with the rest. */
+ * set forward. Each of these leaves a trace in most cases. early_votes.c deals with the rest. */
 #include "history.h"
 
 #include <stdbool.h>

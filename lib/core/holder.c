@@ -76,7 +76,7 @@ uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
 	return ~known;
 }
 
-uint32_t rlk_holder_witnesses(const struct rlk_survey *survey)
+uint32_t rlk_holder_intact_nodes(const struct rlk_survey *survey)
 {
 	uint32_t witnesses = 0;
 	unsigned i;

@@ -36,7 +36,7 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node);
 uint32_t rlk_holder_unknown(const struct rlk_survey *survey);
 /* The nodes that have answered and have lost no data, even if they may not vote yet. A key that
  * such a node no longer has was released or has expired. */
-uint32_t rlk_holder_witnesses(const struct rlk_survey *survey);
+uint32_t rlk_holder_intact_nodes(const struct rlk_survey *survey);
 /* May an owner that has the key on @nodes hold the lock? */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes);
 

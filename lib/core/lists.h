@@ -62,9 +62,9 @@ static inline bool rlk_lists_agree(const struct rlk_lists *lists, uint32_t set)
 	       (lists->nodes[1] == 0 || rlk_count(set & lists->nodes[1]) >= lists->quorum[1]);
 }
 
-/* The votes that a lease needs if those of the nodes in @early are early (early.c): in each list a
- * majority of ordinary votes, or the votes of all its nodes if there are too few of these. The
- * result is for counting our own votes. Other clients need no more than @lists. */
+/* The votes that a lease needs if those of the nodes in @early are early (early_votes.c): in each
+ * list a majority of ordinary votes, or the votes of all its nodes if there are too few of these.
+ * The result is for counting our own votes. Other clients need no more than @lists. */
 static inline struct rlk_lists rlk_lists_needed(const struct rlk_lists *lists, uint32_t early)
 {
 	struct rlk_lists needed = *lists;

@@ -55,7 +55,7 @@ struct rlk_lock_config {
 	uint8_t token_len; /* 0: a random token for each attempt. */
 	bool auto_renew;
 	bool fence;
-	bool ttl_in_token; /* See told_ttl.h. */
+	bool ttl_in_token; /* See token_ttl.h. */
 	bool shared;	   /* A reader: others may hold it at the same time, if they are readers. */
 };
 
@@ -77,7 +77,7 @@ struct rlk_acquiring {
 	struct rlk_attempt *query;   /* Asks how long the other lease lasts. */
 	uint32_t may_notify;	     /* Nodes that refused, and may notify us yet. */
 	uint32_t notified;	     /* Nodes that have notified us. */
-	uint32_t refusers;	     /* Nodes that have refused since taken.c last looked. */
+	uint32_t refusers;	     /* Nodes that have refused since unless_held.c last looked. */
 	uint32_t refused;	     /* Nodes that had another key when they were last asked. */
 	uint32_t unasked;	     /* Nodes that this round asks only after the probe: probe.c. */
 	uint8_t probes;		     /* Consecutive rounds that have asked only the probe node. */
@@ -86,10 +86,11 @@ struct rlk_acquiring {
 	bool retries;		     /* The first attempt is over, with its repeats. */
 	bool left_queues;	     /* It has left the nodes' queues: a vote is next. */
 	uint8_t repeats;	     /* Consecutive rounds that have shown nothing: retries.c. */
-	bool awaits_admission;	     /* Other locks want to ask, too: admission.c. */
-	bool held_back;		     /* It begins no attempt for now: taken.c. */
+	bool awaits_admission;	     /* Other locks want to ask, too: throttle.c. */
+	bool held_back;		     /* It begins no attempt for now: unless_held.c. */
 	bool blind;		     /* It is held back because the holder cannot be read. */
-	bool only_confirms; /* It tries once, and waits only for taken.c to check a refusal. */
+	bool only_confirms; /* It tries once, and waits only for unless_held.c to check a refusal.
+			     */
 	int8_t last_status; /* What the replies last showed; 0: nothing yet. */
 };
 

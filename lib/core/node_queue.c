@@ -38,10 +38,10 @@
 
 #include <stdio.h>
 
-#include "admission.h"
 #include "lock_parts.h"
 #include "parts.h"
 #include "sort.h"
+#include "throttle.h"
 #include "validity.h"
 #include "votes.h"
 
@@ -366,7 +366,7 @@ static void rejoin_waiting_locks(struct rlk_node *node, uint64_t now_us)
 			continue;
 		}
 		lock->votes[node->index].outdated = true;
-		if (!rlk_admission_wait(lock)) {
+		if (!rlk_throttle_wait(lock)) {
 			catch_up(lock, node, now_us);
 		}
 	}

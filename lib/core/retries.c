@@ -12,7 +12,7 @@
  * However, the refusals may be for a dead client's keys. So the last repeat is *patient*: it waits
  * for the slow votes. Meanwhile it watches the prompt nodes, because a live owner soon releases its
  * keys, or copies them to the other nodes. */
-#include "early.h"
+#include "early_votes.h"
 #include "lock_parts.h"
 #include "parts.h"
 #include "validity.h"

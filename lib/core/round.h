@@ -6,7 +6,7 @@
  *      `---- none possible, faults ----------> NO_QUORUM
  *
  * With two lists of nodes, "a majority" is one of each: see lists.h. Early votes are no part
- * of a majority, and count only if the whole list says yes: see early.c.
+ * of a majority, and count only if the whole list says yes: see early_votes.c.
  *
  * The verdict falls at the vote that settles it and never changes afterwards: a
  * later yes adds redundancy, a later no is ignored. "Possible" is judged by what

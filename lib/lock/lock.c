@@ -17,8 +17,8 @@
 #include "../config/options.h"
 #include "../core/lock_parts.h"
 #include "../core/parts.h"
-#include "../core/taken.h"
-#include "../core/told_ttl.h"
+#include "../core/token_ttl.h"
+#include "../core/unless_held.h"
 #include "../core/validity.h"
 #include "../core/votes.h"
 #include "../redis/wire.h"
@@ -96,7 +96,7 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	if (news == RLK_ACQUIRED) {
 		rlk_wait_end(lock);
 		if (lock->taken != NULL) {
-			rlk_taken_end(lock->taken);
+			rlk_unless_held_end(lock->taken);
 		}
 	} else if (news == RLK_AT_RISK && rlk_lock_is_at_max_hold(core)) {
 		rlk_warn_of_max_hold(&lock->client->links, lock->resource, lock->resource_len);
@@ -188,7 +188,7 @@ int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_
 			rlk_health_wait_begin(lock);
 		}
 		if (lock->taken != NULL) {
-			rlk_taken_begin(lock->taken);
+			rlk_unless_held_begin(lock->taken);
 		}
 	}
 	return status;
@@ -316,7 +316,7 @@ static uint32_t ttl_of(const struct redlock_client *client,
 		       const struct redlock_lock_options *options)
 {
 	uint32_t told_ms = options->ttl_in_token && options->token != NULL
-				   ? rlk_told_ttl_read(options->token, options->token_len)
+				   ? rlk_token_ttl_read(options->token, options->token_len)
 				   : 0;
 
 	if (told_ms != 0 && told_ms <= client->options.max_ttl_ms) {
@@ -483,7 +483,8 @@ static int open_taken(struct redlock_lock *lock, const struct redlock_resource *
 	if (lock->taken == NULL) {
 		return REDLOCK_ENOMEM;
 	}
-	rlk_taken_init(lock->taken, &lock->core, rlk_key(lock->client, first->bytes, first->len));
+	rlk_unless_held_init(lock->taken, &lock->core,
+			     rlk_key(lock->client, first->bytes, first->len));
 	return lock->taken->key != NULL ? 0 : REDLOCK_ENOMEM;
 }
 

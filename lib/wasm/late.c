@@ -1,6 +1,6 @@
 /* late.c - a turn of the loop that is late, because the program kept the host's thread busy. */
-#include "../core/late.h"
 #include "../client/ports.h"
+#include "../core/late_turn.h"
 #include "../core/validity.h"
 #include "api.h"
 #include "host.h"
@@ -15,7 +15,7 @@ EXPORT(lateTurn) double rlk_late_turn(double unread_ms, int overdue)
 
 	/* The loop has no handles once the client is closed. */
 	if (rlk_loop()->check != NULL) {
-		rlk_late_run(cluster, read_us, now_us, overdue != 0);
+		rlk_late_turn_run(cluster, read_us, now_us, overdue != 0);
 	}
 	return rlk_flush();
 }

@@ -81,7 +81,7 @@ static void check_commands(void)
 
 	/* Law of polling: the first and the last try are repeated if the holder lacks a node. */
 	limit += calm.outage != CALM_NONE ? 2 * SPLIT_COMMANDS * crowd.slots * crowd.clients : 0;
-	/* At a lock, each task that gives up starts the next one, until admission.c steps in. */
+	/* At a lock, each task that gives up starts the next one, until throttle.c steps in. */
 	limit += calm.permits == 0 && crowd.plan != WORK ? 3 * TASKS : 0;
 	sim_fail_if(count_commands() > limit, "a crowd sends %" PRIu64 " commands for %u grants",
 		    count_commands(), crowd.grants);
@@ -262,7 +262,7 @@ static void draw_crowd(struct sim_dice *dice)
 	crowd.tries_left = TRIES;
 	crowd.unfinished = TASKS + 1;
 	/* The limits of a client are scaled down like the crowd. Law of resources: at a lock,
-	 * admission.c still starts one task each millisecond, which does not scale down. */
+	 * throttle.c still starts one task each millisecond, which does not scale down. */
 	sim->config.max_in_flight =
 		IN_FLIGHT_MAX + (calm.permits == 0 ? 4 * (uint32_t)calm.trip_us / 1000 : 0);
 	for (unsigned i = 0; i < crowd.clients; i++) {

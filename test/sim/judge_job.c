@@ -7,7 +7,7 @@
  *      even one of them long enough before the end of that period.
  *   3. If it runs nowhere, some machine has reported an error or crashed.
  *
- * No rule looks at the state of taken.c. */
+ * No rule looks at the state of unless_held.c. */
 #include <string.h>
 
 #include "core/survey.h"

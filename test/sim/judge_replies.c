@@ -206,7 +206,7 @@ static void note_unless_held(struct sim_lock *lock, const struct sim_conn *conn,
 			     const struct sim_message *message)
 {
 	const struct rlk_request *request = message->request;
-	const struct rlk_taken_look *look = lock->taken->look;
+	const struct rlk_unless_held_look *look = lock->taken->look;
 
 	if (look != NULL && request->asker == &look->survey.asker) {
 		note_look(lock, conn, message);

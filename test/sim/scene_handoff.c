@@ -1,5 +1,5 @@
 /* scene_handoff.c - a lease passes from one lock of a client to the next one. */
-#include "core/told_ttl.h"
+#include "core/token_ttl.h"
 #include "scene.h"
 
 /* Alice's locks: the one that holds, and the one that waits behind it. */
@@ -90,7 +90,7 @@ TEST(a_token_tells_the_ttl_of_its_own_lock)
 	alice_has_two(scene_lock, lock_that_tells_its_ttl);
 	scene_let_go(first);
 	ck_assert_uint_le(scene_until_had_us(second), 10 * MS);
-	ck_assert_uint_eq(rlk_told_ttl_read(second->core->attempt->token, RLK_TOKEN_LEN), 9000);
+	ck_assert_uint_eq(rlk_token_ttl_read(second->core->attempt->token, RLK_TOKEN_LEN), 9000);
 }
 
 /* A node without scripts sets the key's end anew, and cannot look at the one that it has. */

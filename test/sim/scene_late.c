@@ -1,12 +1,12 @@
 /* scene_late.c - the program keeps its thread busy, and the loop turns without reading answers. */
-#include "core/late.h"
+#include "core/late_turn.h"
 #include "scene.h"
 
 /* Alice is paused, so she has read nothing since @read_us. */
 static void turn_late(uint64_t read_us, bool overdue)
 {
 	alice->resumed_us = sim_client_now(alice);
-	rlk_late_run(&alice->cluster, read_us, sim_client_now(alice), overdue);
+	rlk_late_turn_run(&alice->cluster, read_us, sim_client_now(alice), overdue);
 	sim_judge(alice);
 }
 

@@ -1,17 +1,17 @@
-/* set_nodes.c - a client changes its lists of nodes while it runs: the driver of lib/core/change.c,
- * as lib/client/set_nodes.c is in the library.
+/* set_nodes.c - a client changes its lists of nodes while it runs: the driver of
+ * lib/core/node_change.c, as lib/client/set_nodes.c is in the library.
  *
  * Sets are of servers. Where a client has a server among its nodes is the client's own affair. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/change.h"
+#include "core/node_change.h"
 #include "core/validity.h"
 #include "redis/mismatch.h"
 #include "sim.h"
 
 struct move {
-	struct rlk_change change;
+	struct rlk_node_change change;
 	unsigned number;
 };
 
@@ -65,7 +65,7 @@ unsigned sim_add_node(struct sim_client *client, unsigned server)
 
 /* ---- A change -------------------------------------------------------------------------------- */
 
-static void on_over(struct rlk_cluster *cluster, struct rlk_change *change, int status)
+static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change, int status)
 {
 	struct sim_client *client = cluster->world;
 	struct move *move = RLK_CONTAINER_OF(change, struct move, change);
@@ -98,7 +98,7 @@ static bool begin(struct sim_client *client, const struct rlk_lists *lists,
 		plan.lists[1] |= (lists->nodes[1] >> i & 1) << plan.count;
 		listed[plan.count++] = i;
 	}
-	if (rlk_change_plan(&client->cluster, &plan) != RLK_PLAN_OK) {
+	if (rlk_node_change_plan(&client->cluster, &plan) != RLK_PLAN_OK) {
 		return false;
 	}
 	for (i = 0; i < plan.count; i++) {
@@ -108,7 +108,7 @@ static bool begin(struct sim_client *client, const struct rlk_lists *lists,
 	}
 	move = sim_alloc(sizeof *move);
 	move->change.over = on_over;
-	rlk_change_begin(&client->cluster, &move->change, &plan);
+	rlk_node_change_begin(&client->cluster, &move->change, &plan);
 	move->number = sim_judge_change_begun(client, &plan.next);
 	client->moves = true;
 	sim_client_wake(client);

@@ -12,7 +12,7 @@
 #include "assumptions.h"
 #include "core/lock.h"
 #include "core/parts.h"
-#include "core/taken.h"
+#include "core/unless_held.h"
 #include "random.h"
 
 #define SIM_NODES_MAX 8
@@ -269,7 +269,7 @@ struct sim_lock {
 	unsigned no;				     /* In the order in which they were made. */
 	char resource[SIM_PARTS_MAX * SIM_NAME_MAX]; /* In words. */
 	struct rlk_lock *core;			     /* NULL: freed and gone. */
-	struct rlk_taken *taken;		     /* NULL: without unless_held. */
+	struct rlk_unless_held *taken;		     /* NULL: without unless_held. */
 	bool freed;
 	unsigned pending[RLK_EVENT_KINDS];  /* Operations that must still tell. */
 	uint64_t asked_us[RLK_EVENT_KINDS]; /* When the last of them began, in the world's time. */

@@ -29,7 +29,7 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		rlk_lock_told(core, news, status);
 	}
 	if (news == RLK_ACQUIRED && lock->taken != NULL) {
-		rlk_taken_end(lock->taken);
+		rlk_unless_held_end(lock->taken);
 	}
 	lock->told[news]++;
 	lock->status[news] = status;
@@ -155,7 +155,7 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 void sim_unless_held(struct sim_lock *lock)
 {
 	lock->taken = sim_alloc(sizeof *lock->taken);
-	rlk_taken_init(lock->taken, lock->core, rlk_name_hold(lock->core->name));
+	rlk_unless_held_init(lock->taken, lock->core, rlk_name_hold(lock->core->name));
 }
 
 static void say(const struct sim_lock *lock, const char *what)
@@ -196,7 +196,7 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 	}
 	status = rlk_lock_acquire(lock->core, wait_ms);
 	if (status == 0 && lock->taken != NULL) {
-		rlk_taken_begin(lock->taken);
+		rlk_unless_held_begin(lock->taken);
 	}
 	expect(lock, RLK_ACQUIRED, status);
 	if (status == 0) {

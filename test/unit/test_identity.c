@@ -5,7 +5,7 @@
 #include "client/client.h"
 #include "client/identity.h"
 #include "client/memory.h"
-#include "core/told_ttl.h"
+#include "core/token_ttl.h"
 #include "suite.h"
 
 TEST(the_time_in_a_token_is_read_as_the_latest_that_fits)
@@ -28,17 +28,17 @@ TEST(a_ttl_in_a_token_is_read_to_three_digits)
 	static const uint32_t ttl_ms[] = {1, 100, 999, 1500, 40000, 60000, 5400000, 86400000};
 	char token[] = "ghijklmnopqrstuvghijklmnopqrstuv";
 
-	ck_assert_uint_eq(rlk_told_ttl_read(token, RLK_TOKEN_LEN), 0);
+	ck_assert_uint_eq(rlk_token_ttl_read(token, RLK_TOKEN_LEN), 0);
 	for (size_t i = 0; i < COUNT(ttl_ms); i++) {
-		rlk_told_ttl_write(token, ttl_ms[i]);
-		ck_assert_uint_eq(rlk_told_ttl_read(token, RLK_TOKEN_LEN), ttl_ms[i]);
+		rlk_token_ttl_write(token, ttl_ms[i]);
+		ck_assert_uint_eq(rlk_token_ttl_read(token, RLK_TOKEN_LEN), ttl_ms[i]);
 		ck_assert_uint_eq(strspn(token, RLK_TOKEN_LETTERS), RLK_TOKEN_LEN);
 	}
-	rlk_told_ttl_write(token, 59999);
-	ck_assert_uint_eq(rlk_told_ttl_read(token, RLK_TOKEN_LEN), 59900);
-	ck_assert_uint_eq(rlk_told_ttl_read(token, RLK_TOKEN_LEN - 1), 0);
+	rlk_token_ttl_write(token, 59999);
+	ck_assert_uint_eq(rlk_token_ttl_read(token, RLK_TOKEN_LEN), 59900);
+	ck_assert_uint_eq(rlk_token_ttl_read(token, RLK_TOKEN_LEN - 1), 0);
 	memset(token + RLK_TOKEN_LEN - 4, 'v', 4);
-	ck_assert_uint_eq(rlk_told_ttl_read(token, RLK_TOKEN_LEN), 0);
+	ck_assert_uint_eq(rlk_token_ttl_read(token, RLK_TOKEN_LEN), 0);
 }
 
 TEST(a_name_of_a_connection_is_read_as_it_was_written)

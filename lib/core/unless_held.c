@@ -1,5 +1,5 @@
-/* taken.c - the option unless_held: fail an acquire if the lock is taken, which means that another
- * owner has won it.
+/* unless_held.c - the option unless_held: fail an acquire if the lock is taken, which means that
+ * another owner has won it.
  *
  * Several machines ask for the lock in order to run one job. The job must not run twice, and if it
  * runs nowhere, some machine has to report an error.
@@ -28,7 +28,7 @@
  * has outlasted the longest TTL.
  *
  * docs/model/once_run.pml and once_skip.pml check the two answers. */
-#include "taken.h"
+#include "unless_held.h"
 
 #include "holder.h"
 #include "validity.h"
@@ -38,9 +38,9 @@
 #define LOOK_MIN_US 2000
 #define LOOK_MAX_US 500000
 
-static struct rlk_taken_look *look_of(struct rlk_survey *survey)
+static struct rlk_unless_held_look *look_of(struct rlk_survey *survey)
 {
-	return RLK_CONTAINER_OF(survey, struct rlk_taken_look, survey);
+	return RLK_CONTAINER_OF(survey, struct rlk_unless_held_look, survey);
 }
 
 /* ---- Which owner has the key? ---------------------------------------------------------------- */
@@ -51,7 +51,7 @@ static bool has_owner(const struct rlk_finding *finding, const char *text, size_
 }
 
 /* Is this the key of the lock's attempt, or one that this client is releasing? */
-static bool is_ours(const struct rlk_taken_look *look, unsigned node)
+static bool is_ours(const struct rlk_unless_held_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
 	const struct rlk_lock *lock = look->taken->lock;
@@ -66,7 +66,7 @@ static bool is_ours(const struct rlk_taken_look *look, unsigned node)
 
 /* Does another owner have the key on this node? A key without a TTL is not a lock, and the readers'
  * shared value does not prove that any one reader has a quorum. */
-static bool has_other_owner(const struct rlk_taken_look *look, unsigned node)
+static bool has_other_owner(const struct rlk_unless_held_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
 
@@ -83,7 +83,7 @@ static uint32_t find_voters(const struct rlk_survey *survey, unsigned node)
 }
 
 /* Returns the nodes with a key that may be part of another owner's lease. */
-static uint32_t find_keys(const struct rlk_taken_look *look)
+static uint32_t find_keys(const struct rlk_unless_held_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
 	uint32_t keys = 0;
@@ -101,7 +101,7 @@ static uint32_t find_keys(const struct rlk_taken_look *look)
 /* Are @voters a quorum for @owner? A holder may use only one of our two lists of nodes. However,
  * two clients that have split the votes may also have one list each, so a majority of one list is
  * enough only if no third owner has a key. */
-static bool is_quorum(const struct rlk_taken_look *look, const struct rlk_finding *owner,
+static bool is_quorum(const struct rlk_unless_held_look *look, const struct rlk_finding *owner,
 		      uint32_t voters)
 {
 	const struct rlk_survey *survey = &look->survey;
@@ -120,14 +120,14 @@ static bool is_quorum(const struct rlk_taken_look *look, const struct rlk_findin
 }
 
 /* Has the node's connection broken during this acquire? Another server may answer now. */
-static bool may_have_changed(const struct rlk_taken *taken, const struct rlk_node *node)
+static bool may_have_changed(const struct rlk_unless_held *taken, const struct rlk_node *node)
 {
 	return node->lost_us >= taken->lock->asked_us;
 }
 
 /* A release goes to the node's current server, but another node may lead to the former one: if
  * addresses have changed places, or if the other list has the former master of a group. */
-static bool may_have_left_key(const struct rlk_taken *taken, const struct rlk_node *node)
+static bool may_have_left_key(const struct rlk_unless_held *taken, const struct rlk_node *node)
 {
 	return node->moved_us >= taken->lock->asked_us ||
 	       (node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
@@ -136,7 +136,7 @@ static bool may_have_left_key(const struct rlk_taken *taken, const struct rlk_no
 
 /* Returns true if this lock is held back, and its own keys cannot form a quorum, even
  * counting those whose release is still pending. */
-static bool has_withdrawn(const struct rlk_taken *taken)
+static bool has_withdrawn(const struct rlk_unless_held *taken)
 {
 	const struct rlk_cluster *cluster = taken->lock->cluster;
 	uint32_t unreleased = taken->lock->name->strays;
@@ -155,9 +155,9 @@ static bool has_withdrawn(const struct rlk_taken *taken)
 /* ---- May this machine still run the job? ----------------------------------------------------- */
 
 /* Returns the nodes that this look clears, unless they have a key. */
-static uint32_t find_cleared(const struct rlk_taken *taken, const struct rlk_survey *survey)
+static uint32_t find_cleared(const struct rlk_unless_held *taken, const struct rlk_survey *survey)
 {
-	uint32_t cleared = rlk_holder_witnesses(survey);
+	uint32_t cleared = rlk_holder_intact_nodes(survey);
 
 	if (!rlk_holder_may_hold(survey, 0)) {
 		return RLK_ALL_NODES;
@@ -173,8 +173,8 @@ static uint32_t find_cleared(const struct rlk_taken *taken, const struct rlk_sur
 
 /* A doubt is too long if keys are still there after the time that an attempt can take, which
  * includes waiting for a connection. Whatever the looks show, it is too long after half a TTL. */
-static void update_doubt(struct rlk_taken *taken, const struct rlk_taken_look *look, uint32_t keys,
-			 bool is_handover)
+static void update_doubt(struct rlk_unless_held *taken, const struct rlk_unless_held_look *look,
+			 uint32_t keys, bool is_handover)
 {
 	const struct rlk_survey *survey = &look->survey;
 	const struct rlk_config *config = &survey->cluster->config;
@@ -208,7 +208,7 @@ enum sighting {
 };
 
 /* Returns a node whose key is another owner's and on a quorum, or RLK_NODES_MAX. */
-static unsigned find_rival(const struct rlk_taken_look *look)
+static unsigned find_rival(const struct rlk_unless_held_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
 
@@ -221,7 +221,7 @@ static unsigned find_rival(const struct rlk_taken_look *look)
 	return RLK_NODES_MAX;
 }
 
-static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_taken_look *look)
+static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unless_held_look *look)
 {
 	const struct rlk_survey *survey = &look->survey;
 	const struct rlk_config *config = &survey->cluster->config;
@@ -254,10 +254,10 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_take
 /* Have error replies prevented every look from reading a quorum for a node timeout? Waiting does
  * not fix a missing permission, for example. Errors from a node that cannot vote, such as one that
  * is loading its data, do not count: that is an outage, which may be temporary. */
-static bool errors_persist(struct rlk_taken *taken, const struct rlk_survey *survey)
+static bool errors_persist(struct rlk_unless_held *taken, const struct rlk_survey *survey)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
-	uint32_t failed = 0, witnesses = rlk_holder_witnesses(survey);
+	uint32_t failed = 0, witnesses = rlk_holder_intact_nodes(survey);
 	unsigned i;
 
 	for (i = 0; i < survey->node_count; i++) {
@@ -295,7 +295,7 @@ static void report_look(struct rlk_lock *lock, const struct rlk_survey *survey)
 
 /* A lock that is held back makes no attempts, so only a look can show that the outage of its last
  * attempt is over. */
-static bool shows_end_of_outage(const struct rlk_taken *taken)
+static bool shows_end_of_outage(const struct rlk_unless_held *taken)
 {
 	const struct rlk_lock *lock = taken->lock;
 
@@ -303,7 +303,7 @@ static bool shows_end_of_outage(const struct rlk_taken *taken)
 	       rlk_lists_agree(&lock->cluster->lists, taken->rival.voters);
 }
 
-static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
+static void decide(struct rlk_unless_held *taken, const struct rlk_unless_held_look *look)
 {
 	struct rlk_lock *lock = taken->lock;
 	enum sighting sighting = follow_rival(&taken->rival, look);
@@ -339,7 +339,7 @@ static void decide(struct rlk_taken *taken, const struct rlk_taken_look *look)
 
 /* ---- A look at the nodes --------------------------------------------------------------------- */
 
-static void schedule_look(struct rlk_taken *taken)
+static void schedule_look(struct rlk_unless_held *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
 	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, taken->pause_us);
@@ -356,12 +356,12 @@ static void schedule_look(struct rlk_taken *taken)
 /* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
  * the look until a split vote is mistaken for a missed lease. There is no limit if the job may
  * have run already, because a slow node may be needed to confirm the rival. */
-static void set_look_deadline(struct rlk_taken *taken, const struct rlk_survey *survey)
+static void set_look_deadline(struct rlk_unless_held *taken, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
 
 	if (!taken->timer.armed && !taken->may_have_run &&
-	    rlk_lists_agree(&cluster->lists, rlk_holder_witnesses(survey))) {
+	    rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
 		rlk_timer_set(&cluster->timers, &taken->timer,
 			      rlk_later(rlk_now(cluster), rlk_us(taken->lock->config.ttl_ms) / 8));
 	}
@@ -372,7 +372,7 @@ static void set_look_deadline(struct rlk_taken *taken, const struct rlk_survey *
 static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 			     const struct rlk_answer *answer)
 {
-	struct rlk_taken_look *look = look_of(survey);
+	struct rlk_unless_held_look *look = look_of(survey);
 
 	if (look->taken == NULL) {
 		return;
@@ -392,8 +392,8 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 
 static void on_survey_done(struct rlk_survey *survey, bool closed)
 {
-	struct rlk_taken_look *look = look_of(survey);
-	struct rlk_taken *taken = look->taken;
+	struct rlk_unless_held_look *look = look_of(survey);
+	struct rlk_unless_held *taken = look->taken;
 
 	if (taken == NULL) {
 		return;
@@ -414,7 +414,7 @@ static void free_look(struct rlk_survey *survey)
 /* Record the nodes that have refused the lock, because only a look that starts after a refusal can
  * explain it. A lock in the local queue asks no node itself. It counts as refused by all of them if
  * the lock ahead of it was refused, or has the lease. */
-static void collect_refusals(struct rlk_taken_look *look, struct rlk_lock *lock)
+static void collect_refusals(struct rlk_unless_held_look *look, struct rlk_lock *lock)
 {
 	look->refusers = lock->acquiring.refusers;
 	lock->acquiring.refusers = 0;
@@ -424,11 +424,12 @@ static void collect_refusals(struct rlk_taken_look *look, struct rlk_lock *lock)
 }
 
 /* Returns false if memory cannot be allocated. */
-static bool start_look(struct rlk_taken *taken)
+static bool start_look(struct rlk_unless_held *taken)
 {
 	struct rlk_cluster *cluster = taken->lock->cluster;
-	struct rlk_taken_look *look = cluster->ports->alloc(
-		cluster->world, offsetof(struct rlk_taken_look, survey) + rlk_survey_size(cluster));
+	struct rlk_unless_held_look *look = cluster->ports->alloc(
+		cluster->world,
+		offsetof(struct rlk_unless_held_look, survey) + rlk_survey_size(cluster));
 
 	if (look == NULL) {
 		return false;
@@ -457,7 +458,7 @@ static bool needs_looks(const struct rlk_lock *lock)
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_taken *taken = RLK_CONTAINER_OF(timer, struct rlk_taken, timer);
+	struct rlk_unless_held *taken = RLK_CONTAINER_OF(timer, struct rlk_unless_held, timer);
 	struct rlk_lock *lock = taken->lock;
 
 	if (!rlk_lock_wants(lock)) {
@@ -470,14 +471,15 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	}
 }
 
-void rlk_taken_init(struct rlk_taken *taken, struct rlk_lock *lock, struct rlk_name *key)
+void rlk_unless_held_init(struct rlk_unless_held *taken, struct rlk_lock *lock,
+			  struct rlk_name *key)
 {
 	taken->timer.fire = on_timer;
 	taken->lock = lock;
 	taken->key = key;
 }
 
-void rlk_taken_begin(struct rlk_taken *taken)
+void rlk_unless_held_begin(struct rlk_unless_held *taken)
 {
 	struct rlk_lock *lock = taken->lock;
 
@@ -493,7 +495,7 @@ void rlk_taken_begin(struct rlk_taken *taken)
 	schedule_look(taken);
 }
 
-void rlk_taken_end(struct rlk_taken *taken)
+void rlk_unless_held_end(struct rlk_unless_held *taken)
 {
 	rlk_timer_stop(&taken->lock->cluster->timers, &taken->timer);
 	if (taken->look != NULL) {

@@ -1,4 +1,4 @@
-/* admission.c - limit how many waiting locks ask the nodes at the same time.
+/* throttle.c - limit how many waiting locks ask the nodes at the same time.
  *
  * A node answers some ten thousand scripts in a second. If a hundred thousand were sent at once,
  * the last one would be answered long after the node timeout, and healthy nodes would be taken for
@@ -10,9 +10,9 @@
  *
  * Only the beginning of a round is held up, and only for locks that wait. An attempt that is made
  * once, a renewal, a confirmation and a release never wait behind a crowd. */
-#include "admission.h"
+#include "throttle.h"
 
-#include "early.h"
+#include "early_votes.h"
 #include "lock_parts.h"
 #include "validity.h"
 #include "votes.h"
@@ -21,7 +21,7 @@
 #define PACE_LOOK_US 1000
 
 /* Nodes that are silent are not asked. */
-bool rlk_admission_is_full(const struct rlk_cluster *cluster)
+bool rlk_throttle_is_full(const struct rlk_cluster *cluster)
 {
 	struct rlk_lists needed;
 	uint64_t now_us;
@@ -42,7 +42,7 @@ bool rlk_admission_is_full(const struct rlk_cluster *cluster)
 	return !rlk_lists_agree(&needed, rlk_nodes_voters(cluster, now_us) & ~busy);
 }
 
-void rlk_admission_leave(struct rlk_lock *lock)
+void rlk_throttle_leave(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
@@ -56,26 +56,26 @@ void rlk_admission_leave(struct rlk_lock *lock)
 	}
 }
 
-void rlk_admission_rearm(struct rlk_cluster *cluster, uint64_t now_us)
+void rlk_throttle_rearm(struct rlk_cluster *cluster, uint64_t now_us)
 {
 	if (cluster->paced.first != NULL && !cluster->pace.armed) {
 		rlk_timer_set(&cluster->timers, &cluster->pace, rlk_later(now_us, PACE_LOOK_US));
 	}
 }
 
-bool rlk_admission_wait(struct rlk_lock *lock)
+bool rlk_throttle_wait(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
 	if (!lock->acquiring.awaits_admission) {
-		if (cluster->paced.first == NULL && !rlk_admission_is_full(cluster)) {
+		if (cluster->paced.first == NULL && !rlk_throttle_is_full(cluster)) {
 			return false;
 		}
 		/* The lock is not in the local queue, whose links this queue shares: a lock there
 		 * does not ask. */
 		lock->acquiring.awaits_admission = true;
 		rlk_queue_append(&cluster->paced, lock);
-		rlk_admission_rearm(cluster, rlk_now(cluster));
+		rlk_throttle_rearm(cluster, rlk_now(cluster));
 	}
 	rlk_lock_wake_at(lock, RLK_NEVER);
 	return true;

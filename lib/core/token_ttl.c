@@ -1,5 +1,5 @@
-/* told_ttl.c - the TTL in an owner token, for a process that goes on with the lease. */
-#include "told_ttl.h"
+/* token_ttl.c - the TTL in an owner token, for a process that goes on with the lease. */
+#include "token_ttl.h"
 
 #include <string.h>
 
@@ -11,7 +11,7 @@
 #define CODE_LEN 4 /* Letters: a number below 1000, and how many zeros follow it. */
 #define TELLS_AT (RLK_TOKEN_LEN - SIGN_LEN - CODE_LEN)
 
-void rlk_told_ttl_write(char *token, uint32_t ttl_ms)
+void rlk_token_ttl_write(char *token, uint32_t ttl_ms)
 {
 	char *code = token + TELLS_AT + SIGN_LEN;
 	unsigned zeros = 0;
@@ -28,7 +28,7 @@ void rlk_told_ttl_write(char *token, uint32_t ttl_ms)
 	}
 }
 
-uint32_t rlk_told_ttl_read(const char *token, size_t len)
+uint32_t rlk_token_ttl_read(const char *token, size_t len)
 {
 	const char *letter;
 	unsigned digits[CODE_LEN], i;

@@ -1,6 +1,6 @@
-/* taken.h - the option unless_held: fail an acquire if another owner has won the lock. */
-#ifndef RLK_TAKEN_H
-#define RLK_TAKEN_H
+/* unless_held.h - the option unless_held: fail an acquire if another owner has won the lock. */
+#ifndef RLK_UNLESS_HELD_H
+#define RLK_UNLESS_HELD_H
 
 #include "lock.h"
 #include "survey.h"
@@ -14,19 +14,19 @@ struct rlk_rival {
 };
 
 /* One look at all nodes. It may outlive the acquire, since late answers refer to it. */
-struct rlk_taken_look {
-	struct rlk_taken *taken;  /* NULL once the look or the acquire has finished. */
-	uint64_t read_us;	  /* When the latest reply arrived. */
+struct rlk_unless_held_look {
+	struct rlk_unless_held *taken; /* NULL once the look or the acquire has finished. */
+	uint64_t read_us;	       /* When the latest reply arrived. */
 	uint32_t refusers;	  /* The nodes that have refused the lock since the last look. */
 	bool has_withdrawn;	  /* At the start, our keys could no longer make a quorum. */
 	struct rlk_survey survey; /* Must be last, because it ends in a flexible array. */
 };
 
-struct rlk_taken {
+struct rlk_unless_held {
 	struct rlk_timer timer;
 	struct rlk_lock *lock;
-	struct rlk_name *key;	     /* The first resource that the program has named. */
-	struct rlk_taken_look *look; /* The look in progress, or NULL. */
+	struct rlk_name *key;		   /* The first resource that the program has named. */
+	struct rlk_unless_held_look *look; /* The look in progress, or NULL. */
 	uint64_t pause_us;
 	uint32_t suspects;	    /* The lock is in doubt while there are any. */
 	uint64_t asked_us, seen_us; /* The start and the end of the look that raised the doubt. */
@@ -37,10 +37,11 @@ struct rlk_taken {
 
 /* @taken must be zeroed, and the caller keeps its reference to @key. This does not modify the
  * cluster, so any thread may call it. */
-void rlk_taken_init(struct rlk_taken *taken, struct rlk_lock *lock, struct rlk_name *key);
+void rlk_unless_held_init(struct rlk_unless_held *taken, struct rlk_lock *lock,
+			  struct rlk_name *key);
 /* Call when the lock has begun an acquire. */
-void rlk_taken_begin(struct rlk_taken *taken);
+void rlk_unless_held_begin(struct rlk_unless_held *taken);
 /* Call when the outcome of the acquire is delivered. */
-void rlk_taken_end(struct rlk_taken *taken);
+void rlk_unless_held_end(struct rlk_unless_held *taken);
 
 #endif

@@ -1,4 +1,4 @@
-/* change.c - change the lists of nodes while the client runs.
+/* node_change.c - change the lists of nodes while the client runs.
  *
  *   added ----------> listed -----------------------> leaving -------------> left
  *      connects, and     votes   in no list any more     the last lease is      its place is free
@@ -16,7 +16,7 @@
  * renewed or over. They must not meet a client that has no list in common with them. This client
  * sees to that itself: it does not take the next step before. For other clients, and for those that
  * died, the administrator waits until the longest TTL is over. */
-#include "change.h"
+#include "node_change.h"
 
 #include "group/stand_in.h"
 #include "guard.h"
@@ -60,7 +60,7 @@ static void find_places(const struct rlk_cluster *cluster, struct rlk_plan *plan
 	}
 }
 
-enum rlk_plan_verdict rlk_change_plan(const struct rlk_cluster *cluster, struct rlk_plan *plan)
+enum rlk_plan_verdict rlk_node_change_plan(const struct rlk_cluster *cluster, struct rlk_plan *plan)
 {
 	unsigned i, list;
 	uint32_t set;
@@ -104,8 +104,8 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	(void)timer, (void)now_us; /* It only wakes the loop. */
 }
 
-void rlk_change_begin(struct rlk_cluster *cluster, struct rlk_change *change,
-		      const struct rlk_plan *plan)
+void rlk_node_change_begin(struct rlk_cluster *cluster, struct rlk_node_change *change,
+			   const struct rlk_plan *plan)
 {
 	unsigned i;
 
@@ -189,8 +189,8 @@ static bool can_vote(const struct rlk_cluster *cluster, const struct rlk_lists *
 	return rlk_lists_agree(lists, ready & ~without);
 }
 
-enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
-				      const struct rlk_change *change)
+enum rlk_obstacle rlk_node_change_obstacle(const struct rlk_cluster *cluster,
+					   const struct rlk_node_change *change)
 {
 	struct rlk_lists next = rlk_guard_lists(cluster, &change->lists);
 
@@ -225,7 +225,7 @@ static void take_effect(struct rlk_cluster *cluster, const struct rlk_lists *lis
 
 bool rlk_changes_look(struct rlk_cluster *cluster, int refusal)
 {
-	struct rlk_change *change = cluster->changes, *next;
+	struct rlk_node_change *change = cluster->changes, *next;
 	bool ended = false;
 	int status;
 
@@ -235,7 +235,7 @@ bool rlk_changes_look(struct rlk_cluster *cluster, int refusal)
 	for (; change != NULL; change = next) {
 		next = change->next;
 		status = refusal == 0 && change->replaced ? REDLOCK_ECANCELED : refusal;
-		if (status == 0 && rlk_change_obstacle(cluster, change) != RLK_NO_OBSTACLE) {
+		if (status == 0 && rlk_node_change_obstacle(cluster, change) != RLK_NO_OBSTACLE) {
 			change->next = NULL;
 			cluster->changes = change;
 			rlk_timer_set(&cluster->timers, &change->timer,

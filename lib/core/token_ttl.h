@@ -1,4 +1,4 @@
-/* told_ttl.h - the TTL in an owner token, for a process that goes on with the lease.
+/* token_ttl.h - the TTL in an owner token, for a process that goes on with the lease.
  *
  * Only the token goes from `redlock lock` to `redlock extend`, and the key on the nodes shows only
  * the time that is left. So a lock with the option ttl_in_token has the TTL in ms, to three digits,
@@ -9,15 +9,15 @@
  *   3  the number, below 1000, with four bits in each letter
  *
  * "ttlsihpg" is 400 (hpg) with 2 zeros (i): 40,000 ms. To other clients it is as good as random. */
-#ifndef RLK_TOLD_TTL_H
-#define RLK_TOLD_TTL_H
+#ifndef RLK_TOKEN_TTL_H
+#define RLK_TOKEN_TTL_H
 
 #include <stddef.h>
 #include <stdint.h>
 
 /* @token has RLK_TOKEN_LEN letters. */
-void rlk_told_ttl_write(char *token, uint32_t ttl_ms);
+void rlk_token_ttl_write(char *token, uint32_t ttl_ms);
 /* 0: the token has no TTL in it. */
-uint32_t rlk_told_ttl_read(const char *token, size_t len);
+uint32_t rlk_token_ttl_read(const char *token, size_t len);
 
 #endif

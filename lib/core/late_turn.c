@@ -1,9 +1,9 @@
-/* late.c - a turn of the loop that comes late, because the program has kept its thread busy.
+/* late_turn.c - a turn of the loop that comes late, because the program has kept its thread busy.
  *
  * Answers may have arrived that the driver has not read, so an ordinary turn would take the
  * program's delay for the silence of all nodes. But only the timeouts of answers may wait for the
  * driver to read: a renewal has to begin on time, and a lease has to end on time. */
-#include "late.h"
+#include "late_turn.h"
 
 #include "lock_parts.h"
 
@@ -48,7 +48,7 @@ static void serve_overdue(struct rlk_cluster *cluster, uint64_t read_us, uint64_
 	}
 }
 
-void rlk_late_run(struct rlk_cluster *cluster, uint64_t read_us, uint64_t now_us, bool overdue)
+void rlk_late_turn_run(struct rlk_cluster *cluster, uint64_t read_us, uint64_t now_us, bool overdue)
 {
 	if (!is_due(cluster->timers.root, now_us)) {
 		return;

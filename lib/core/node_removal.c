@@ -1,5 +1,6 @@
-/* leave.c - disconnect from a node that is in no list any more, and forget it: see change.c. */
-#include "leave.h"
+/* node_removal.c - disconnect from a node that is in no list any more, and forget it: see
+ * node_change.c. */
+#include "node_removal.h"
 
 #include "group/overlap.h"
 #include "guard.h"
@@ -70,7 +71,7 @@ static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 	}
 }
 
-bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us)
+bool rlk_node_remove_if_due(struct rlk_node *node, uint64_t now_us)
 {
 	struct rlk_lock *lock;
 	unsigned heir;

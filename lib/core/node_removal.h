@@ -1,12 +1,12 @@
-/* leave.h - disconnect from a node that is in no list any more. */
-#ifndef RLK_LEAVE_H
-#define RLK_LEAVE_H
+/* node_removal.h - disconnect from a node that is in no list any more. */
+#ifndef RLK_NODE_REMOVAL_H
+#define RLK_NODE_REMOVAL_H
 
 #include "node.h"
 
 /* If the node is in no list and the last lease that it granted has expired, disconnect from it and
  * forget it in all locks. Another address of the same server may vote then. A node with such
  * an address stays until it is idle or stops answering. */
-bool rlk_leave_if_over(struct rlk_node *node, uint64_t now_us);
+bool rlk_node_remove_if_due(struct rlk_node *node, uint64_t now_us);
 
 #endif

@@ -1,4 +1,4 @@
-/* early.c - votes of nodes whose restart guard is not over yet.
+/* early_votes.c - votes of nodes whose restart guard is not over yet.
  *
  * The guard counts from born, which is the first log-in of any client. The server may have run for
  * much longer than that:
@@ -21,7 +21,7 @@
  * A list with one node has no such protection, and has early votes only if the server is on this
  * machine. Where a majority of a list has ordinary votes, early ones add nothing and are not asked
  * for. */
-#include "early.h"
+#include "early_votes.h"
 
 #include "cluster.h"
 

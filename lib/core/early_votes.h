@@ -1,6 +1,6 @@
-/* early.h - votes of nodes whose restart guard is not over yet. */
-#ifndef RLK_EARLY_H
-#define RLK_EARLY_H
+/* early_votes.h - votes of nodes whose restart guard is not over yet. */
+#ifndef RLK_EARLY_VOTES_H
+#define RLK_EARLY_VOTES_H
 
 #include "lists.h"
 #include "node.h"

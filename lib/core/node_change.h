@@ -1,6 +1,6 @@
-/* change.h - change the lists of nodes while the client runs. */
-#ifndef RLK_CHANGE_H
-#define RLK_CHANGE_H
+/* node_change.h - change the lists of nodes while the client runs. */
+#ifndef RLK_NODE_CHANGE_H
+#define RLK_NODE_CHANGE_H
 
 #include "cluster.h"
 
@@ -11,7 +11,7 @@ struct rlk_plan {
 	uint32_t lists[RLK_LISTS_MAX]; /* Sets of these servers. */
 	uint32_t same[RLK_NODES_MAX];  /* For each, the nodes that have or had its address. */
 
-	/* From rlk_change_plan(). */
+	/* From rlk_node_change_plan(). */
 	unsigned places[RLK_NODES_MAX]; /* The node of each server. */
 	uint32_t added;			/* The servers that get a new node. */
 	unsigned room;			/* How many new nodes the client has room for. */
@@ -21,14 +21,14 @@ struct rlk_plan {
 enum rlk_plan_verdict { RLK_PLAN_OK, RLK_PLAN_NO_ROOM, RLK_PLAN_UNSAFE };
 
 /* A change that has begun. The driver owns the memory, and may free it in over(). */
-struct rlk_change {
+struct rlk_node_change {
 	struct rlk_timer timer;
-	struct rlk_change *next;
+	struct rlk_node_change *next;
 	struct rlk_lists lists;
 	bool replaced; /* A later change has taken its place. */
 	/* Called once, by rlk_changes_look(). @status: 0 if the lists are now in effect,
 	 * REDLOCK_ECANCELED if the change was replaced, or why the client has stopped. */
-	void (*over)(struct rlk_cluster *cluster, struct rlk_change *change, int status);
+	void (*over)(struct rlk_cluster *cluster, struct rlk_node_change *change, int status);
 };
 
 /* What a pending change waits for. */
@@ -40,13 +40,14 @@ enum rlk_obstacle {
 
 /* Complete @plan; this changes nothing in the cluster. RLK_PLAN_UNSAFE: the lists share no majority
  * with the present ones. */
-enum rlk_plan_verdict rlk_change_plan(const struct rlk_cluster *cluster, struct rlk_plan *plan);
+enum rlk_plan_verdict rlk_node_change_plan(const struct rlk_cluster *cluster,
+					   struct rlk_plan *plan);
 /* Connect to the added servers, whose addresses the driver has put in their places, and replace the
  * pending change, if there is one. @change is zeroed, except for over(). */
-void rlk_change_begin(struct rlk_cluster *cluster, struct rlk_change *change,
-		      const struct rlk_plan *plan);
-enum rlk_obstacle rlk_change_obstacle(const struct rlk_cluster *cluster,
-				      const struct rlk_change *change);
+void rlk_node_change_begin(struct rlk_cluster *cluster, struct rlk_node_change *change,
+			   const struct rlk_plan *plan);
+enum rlk_obstacle rlk_node_change_obstacle(const struct rlk_cluster *cluster,
+					   const struct rlk_node_change *change);
 /* Call in each turn of the loop while cluster->changes is not NULL: put the pending change into
  * effect if nothing is in its way. A @refusal other than 0 ends all changes with that status.
  * Returns whether a change has ended. */
