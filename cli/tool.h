@@ -61,7 +61,7 @@ int verb_admit(struct args *args);
 /* ---- Help ------------------------------------------------------------------------------------ */
 
 /* A text of --help. The texts are written in help/, and are also the source of redlock(1):
- * docs/man/from_help.py says how to lay them out. */
+ * tools/generate/from_help.py says how to lay them out. */
 struct help_page {
 	const char *name; /* A verb, or "redlock" for the whole tool. */
 	const char *text;

@@ -2,13 +2,13 @@
 # functions that stand on a page lead to it. That of the tool is made from its help.
 # test/docs/check_man.py holds them against the headers and the tool.
 
-from_headers = [python, files('from_headers.py')]
+from_headers = [python, files('../../tools/generate/from_headers.py')]
 
 sources = [
   custom_target('redlock.1.scd',
     input: ['redlock.1.scd', help_files],
     output: 'redlock.1.scd',
-    command: [python, files('from_help.py'), '@INPUT@'],
+    command: [python, files('../../tools/generate/from_help.py'), '@INPUT@'],
     capture: true),
   files('redlock.conf.5.scd', 'redlock.7.scd'),
 ]

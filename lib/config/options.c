@@ -4,7 +4,7 @@
  * The structs carry their size, so that they can grow at the end. A member that an older program
  * does not have gets its default. A member that only a newer program knows is an error, unless it
  * is zero. This works only if every new member makes the struct longer, so none may end in padding:
- * tools/dev/generate_options.py checks that. */
+ * tools/generate/generate_options.py checks that. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

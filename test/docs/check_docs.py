@@ -86,7 +86,7 @@ def blocks(path, text):
 
 def pages_of_headers(root):
     """The manual pages that are made from the comments there."""
-    sys.path.insert(0, str(root / "docs/man"))
+    sys.path.insert(0, str(root / "tools/generate"))
     headers = sorted((root / "include/redlock").iterdir())
     return {
         root / "include" / name: text

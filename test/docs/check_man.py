@@ -53,7 +53,7 @@ class Pages:
 
     def __init__(self, root):
         place = root / "docs/man"
-        sys.path.insert(0, str(place))
+        sys.path.insert(0, str(root / "tools/generate"))
         from_headers = importlib.import_module("from_headers")
         headers = sorted((root / "include/redlock").iterdir())
         self.text = {path.stem: path.read_text(encoding="utf-8") for path in place.glob("*.scd")}

@@ -23,7 +23,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/dev"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/generate"))
 import generate_scripts  # noqa: E402
 import servers  # noqa: E402
 

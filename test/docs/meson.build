@@ -7,7 +7,7 @@ test('messages', python, suite: 'docs', args: [files('check_messages.py'), root]
 test('manual pages', python, suite: 'docs',
   args: [files('check_man.py'), root, have_man ? scdoc.full_path() : ''] + tool_if_built)
 test('api reference', python, suite: 'docs',
-  args: [root / 'docs/man/api_reference.py', '--check', root / 'include/redlock',
+  args: [root / 'tools/generate/api_reference.py', '--check', root / 'include/redlock',
     root / 'docs/api.md'])
 test('documents', python, suite: 'docs', priority: 2,
   args: [files('check_docs.py')] + (have_bindings ? [] : ['--no-bindings']) + [root] + tool_if_built +

@@ -47,7 +47,7 @@ class Copy:
 
     def generate(self):
         # The build does not read the .lua files, which a patch may have changed.
-        do(sys.executable, "tools/dev/generate_scripts.py", cwd=self.tree)
+        do(sys.executable, "tools/generate/generate_scripts.py", cwd=self.tree)
 
     def make(self, *targets):
         do("ninja", *targets, cwd=self.build)

@@ -8,16 +8,16 @@ test('patches', python, suite: 'tree', args: [root / 'test/support/mutant_patche
 test('refreshing patches', python, suite: 'tree', env: python_env,
   args: files('check_mutant_refresh.py'))
 test('generated version', python, suite: 'tree',
-  args: [root / 'tools/dev/generate_version.py', '--check'])
+  args: [root / 'tools/generate/generate_version.py', '--check'])
 test('versions', python, suite: 'tree',
   args: [files('check_versions.py'), root, meson.project_build_root()],
   depends: [redlock_lib.get_shared_lib()] + (have_cli ? [redlock_tool] : []) +
     (have_man ? man_pages : []))
 test('compose file', python, suite: 'tree', args: [files('check_compose_file.py'), root])
 test('generated options', python, suite: 'tree', workdir: root,
-  args: [root / 'tools/dev/generate_options.py', '--check'])
+  args: [root / 'tools/generate/generate_options.py', '--check'])
 test('generated scripts', python, suite: 'tree',
-  args: [root / 'tools/dev/generate_scripts.py', '--check'])
+  args: [root / 'tools/generate/generate_scripts.py', '--check'])
 test('no inline Lua', python, suite: 'tree', args: [files('check_no_inline_lua.py'), root])
 test('public headers', find_program('check_public_headers.sh'), suite: 'tree', priority: 1,
   args: [root / 'include'] + cc.cmd_array() + cxx_args)

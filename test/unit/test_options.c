@@ -151,7 +151,7 @@ TEST(garbage_in_the_former_padding_is_ignored)
 }
 
 /* A later header has this layout as long as the struct does not end in padding, which
- * tools/dev/generate_options.py checks. */
+ * tools/generate/generate_options.py checks. */
 TEST(even_the_smallest_new_option_is_refused)
 {
 	struct {

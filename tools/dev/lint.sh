@@ -74,7 +74,7 @@ lint_lua()
 {
 	luacheck --quiet --codes "$@" --only '[06]..' &&
 		rm -rf build/lua && mkdir -p build/lua &&
-		tools/dev/generate_scripts.py --expand build/lua &&
+		tools/generate/generate_scripts.py --expand build/lua &&
 		luacheck --quiet --codes --no-max-line-length build/lua
 }
 

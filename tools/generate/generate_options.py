@@ -15,7 +15,6 @@ their order: names, groups, or * for all. An option that matches twice stays at 
 a group or * at the end of the list is where new options appear.
 """
 
-import importlib
 import json
 import pathlib
 import re
@@ -24,6 +23,8 @@ import textwrap
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
+
+import from_headers
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TARGETS = [
@@ -149,11 +150,10 @@ def attributes(source: str) -> list[tuple[str, list[str]]]:
 def struct_members(header: str, struct: str) -> list[Member]:
     """As the manual pages read them."""
     sys.dont_write_bytecode = True
-    sys.path.insert(0, str(ROOT / "docs/man"))
     body = read(f"include/redlock/{header}").split(f"\nstruct {struct} {{\n")[1].split("\n};")[0]
     return [
         Member(each.before.strip(), each.name, " ".join(each.text.split()))
-        for each in importlib.import_module("from_headers").members(body)
+        for each in from_headers.members(body)
     ]
 
 
