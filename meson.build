@@ -83,6 +83,13 @@ if have_tests or have_bindings
   # same directory, so meson test also works in a build that ./dev has configured.
   server_dir = meson.project_build_root() / 'unpacked/usr/bin'
   have_server = run_command('tools/test/link_server.sh', server_dir, check: false).returncode() == 0
+
+  # Each test_*.py is one Meson test, which pytest runs. Debian's name for pytest comes first,
+  # because its interpreter has Debian's modules, whichever Python is in PATH.
+  list_tests = find_program('tools/test/list_tests.sh')
+  pytest = find_program('pytest-3', 'pytest', 'tools/test/no_pytest.sh')
+  pytest_env = {'REDLOCK_BUILD': meson.project_build_root(), 'COLUMNS': '200',
+    'PYTEST_DISABLE_PLUGIN_AUTOLOAD': '1'}
 endif
 
 # Outside the loader's path the tool finds the library beside itself, wherever both are moved. Packages

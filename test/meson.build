@@ -14,6 +14,19 @@ if not have_server
   warning('most tests need redis-server or valkey-server (on Debian, the package redis-tools)')
 endif
 
+# For support/project.py.
+configure_file(input: 'support/project.json.in', output: 'project.json', configuration: {
+  'c': ' '.join(cc.cmd_array()),
+  'cpp': have_cpp ? ' '.join(meson.get_compiler('cpp').cmd_array()) : '',
+  'tls': have_tls.to_int(),
+  'cli': have_cli.to_int(),
+  'man': have_man.to_int(),
+  'bindings': have_bindings.to_int(),
+  'nodejs': have_nodejs.to_int(),
+  'go': have_go.to_int(),
+  'sanitizers': (get_option('b_sanitize') != 'none').to_int(),
+})
+
 subdir('tree')
 subdir('docs')
 subdir('install')

@@ -18,13 +18,13 @@ for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
 
 HERE = pathlib.Path(__file__).resolve().parent
 os.environ["REDLOCK_BUILT"] = os.environ["REDLOCK_TOOL"]
-os.environ["REDLOCK_TOOL"] = str(HERE / "redlock_long_timeout.sh")
 
 
 @pytest.fixture(autouse=True)
 def place(monkeypatch):
     """The directory in which a test runs; its programs end with it."""
     monkeypatch.setenv("REDLOCK_PATIENCE", "--node-timeout 5s")
+    monkeypatch.setenv("REDLOCK_TOOL", str(HERE / "redlock_long_timeout.sh"))
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setenv("REDLOCK_CONFIG", "/dev/null")  # Not the settings of this machine.
     for name in ("REDLOCK_NODES", "XDG_RUNTIME_DIR"):

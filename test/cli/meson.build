@@ -12,8 +12,6 @@ foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority',
     suite: 'cli')
 endforeach
 
-# Debian's name comes first: its Python has pytest, whichever other one PATH names.
-pytest = find_program('pytest-3', 'pytest', required: false)
 if have_cli and pytest.found()
   # Loaded into a server, which then has a wall clock of its own.
   wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '')
