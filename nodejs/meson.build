@@ -6,7 +6,7 @@ node = find_program('node', 'nodejs', version: '>= 18', required: false)
 nodejs_hiredis = '../build-hiredis/1.2.0/src'
 nodejs_missing = 'Node.js 18 or bash'
 if node.found() and bash.found()
-  nodejs_missing = run_command(bash, '-c', '''. ../tools/dev/common.sh; . ../tools/dev/apt.sh
+  nodejs_missing = run_command(bash, '-c', '''. ../tools/lib/common.sh; . ../tools/lib/apt.sh
     missing_wasm; [ -e "$1/hiredis.c" ] || echo "the source of hiredis"''', 'bash', nodejs_hiredis,
     check: true).stdout().strip()
 endif
@@ -18,7 +18,7 @@ if have_nodejs
     'redlock.wasm',
     output: 'redlock.wasm',
     depfile: 'redlock.wasm.d',
-    command: [bash, '-euc', '. "$1/tools/package/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
+    command: [bash, '-euc', '. "$1/tools/lib/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
       'nodejs' / nodejs_hiredis, '@OUTPUT@', '@DEPFILE@'],
   )
   nodejs_package = [

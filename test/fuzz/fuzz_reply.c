@@ -3,7 +3,7 @@
  * A vote, either way, is read only from the exact reply that stands for it.
  * Everything else is an error, which is never taken for "not set".
  *
- * tools/test/fuzz.sh also builds this target as a 32-bit program, where lengths wrap around. */
+ * tools/verbs/fuzz also builds this target as a 32-bit program, where lengths wrap around. */
 #include <stdlib.h>
 #include <string.h>
 

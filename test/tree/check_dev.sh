@@ -125,7 +125,7 @@ says 'installing ninja-build scdoc' 'dpkg --configure -a'
 
 # BASH_VERSINFO is read-only, so the copy reads another variable.
 if [ -z "${OLD_BASH:-}" ]; then
-	sed 's/BASH_VERSINFO/old_version/g' "$1/tools/dev/apt.sh" >"$dir/tree/tools/dev/apt.sh"
+	sed 's/BASH_VERSINFO/old_version/g' "$1/tools/lib/apt.sh" >"$dir/tree/tools/lib/apt.sh"
 	echo 'old_version=(3 2); enable -n mapfile' >"$dir/old.sh"
 fi
 for verb in help build demo; do

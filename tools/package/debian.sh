@@ -253,7 +253,7 @@ logged()
 
 # package_here COMMAND... - a function of these files, in a shell that ends at the first error.
 package_here='set -euo pipefail
-	for file in tools/dev/common.sh tools/package/{debian,wheel,wasm,npm,go}.sh; do . "$file"; done
+	for file in tools/lib/common.sh tools/lib/wasm.sh tools/package/{debian,wheel,npm,go}.sh; do . "$file"; done
 	"$@"'
 
 # extracted_build MAKE_ROOT WORDS COMMAND... - run it on our sources, without a network, in the root that

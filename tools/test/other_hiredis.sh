@@ -19,7 +19,7 @@ hiredis_from_debian()
 	for suite in "${hiredis_suites[@]}"; do
 		echo "deb-src $site $suite main"
 	done >"$lists/sources.list"
-	local apt=(-q -c "$PWD/tools/dev/apt_without_hooks.conf"
+	local apt=(-q -c "$PWD/tools/lib/apt_without_hooks.conf"
 		-o "Dir::Etc::sourcelist=$lists/sources.list" -o Dir::Etc::sourceparts=/dev/null
 		-o "Dir::State::lists=$lists/lists" -o "Dir::Cache=$lists/cache"
 		-o Acquire::Check-Valid-Until=false -o "APT::Sandbox::User=$(id -un)")

@@ -44,7 +44,7 @@ servers_apt()
 {
 	local release=$1 state=$servers_dir/apt-$1
 	shift
-	apt-get -qq -c tools/dev/apt_without_hooks.conf \
+	apt-get -qq -c tools/lib/apt_without_hooks.conf \
 		-o Dir::State="$state" -o Dir::State::status="$state/status" -o Dir::Cache="$state" \
 		-o Dir::Etc::SourceList="$state/sources.list" -o Dir::Etc::SourceParts=/dev/null \
 		-o APT::Architectures::="$(dpkg --print-architecture)" -o APT::Sandbox::User= \

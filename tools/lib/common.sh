@@ -1,4 +1,4 @@
-# tools/dev/common.sh - what ./dev and .ci/run have in common. Sourced, at the project's root.
+# tools/lib/common.sh - what ./dev and .ci/run have in common. Sourced, at the project's root.
 
 say()
 {

@@ -1,4 +1,4 @@
-# tools/test/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
+# tools/lib/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
 
 compose_nodes=(node{1..5})
 compose_network=libredlock-nodes

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# tools/package/wasm.sh - the library as a WebAssembly module, the same bytes on each machine: built by one
+# tools/lib/wasm.sh - the library as a WebAssembly module, the same bytes on each machine: built by one
 # Debian's compiler, of the hiredis of a Debian that still gets fixes. Sourced after debian.sh.
 
 wasm_builder=bookworm

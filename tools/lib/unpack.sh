@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# tools/dev/unpack.sh - provide programs whose packages would start a system service if they were
+# tools/lib/unpack.sh - provide programs whose packages would start a system service if they were
 # installed. They are kept under build/, at the end of PATH. Sourced after common.sh and apt.sh.
 
 unpacked=$PWD/build/unpacked
 PATH=$PATH:$unpacked/usr/bin:$unpacked/usr/sbin
 
-private_apt_options=(-c "$PWD/tools/dev/apt_without_hooks.conf" -o Dir::Cache="$unpacked/apt"
+private_apt_options=(-c "$PWD/tools/lib/apt_without_hooks.conf" -o Dir::Cache="$unpacked/apt"
 	-o Dir::State::lists="$unpacked/apt/lists" -o APT::Sandbox::User= -o Acquire::Languages=none)
 
 # apt-get with the system's sources, but with package lists of its own, so that it needs no root.

@@ -1,4 +1,4 @@
-# tools/dev/apt.sh - install what is missing, and nothing else. Sourced after common.sh.
+# tools/lib/apt.sh - install what is missing, and nothing else. Sourced after common.sh.
 
 # die_with_steps REASON - for a system on which ./dev cannot do the work.
 die_with_steps()
