@@ -4,4 +4,5 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "test/support"))
-pytest_plugins = ["fixtures"]
+
+from fixtures import *  # noqa: E402, F401, F403
