@@ -1,6 +1,7 @@
 # The tests of the package are built by ninja: the first time, that takes longer than they do.
 
 go = find_program('go', required: false)
+go_build = [bash, files('../tools/package/go_build.sh')]
 go_missing = 'Go 1.19'
 if go.found() and bash.found()
   # A version manager's shim fails while no version is selected.
@@ -25,8 +26,7 @@ elif have_cli and have_server
     'go tests',
     output: 'package.test',
     depfile: 'package.test.d',
-    command: [bash, '-euc', '. "$1/tools/package/go.sh"; go_target "$@"', 'bash', '@SOURCE_ROOT@', '@OUTPUT@',
-      '@DEPFILE@'],
+    command: [go_build, 'tests', meson.current_source_dir(), '@OUTPUT@', '@DEPFILE@'],
   )
   # Many at once by themselves.
   test('go package', files('run_tests.sh'), suite: 'go', timeout: 300, is_parallel: false,

@@ -2,13 +2,10 @@
 # to be published is made by tools/package/npm.sh, with the same compiler on each machine.
 
 node = find_program('node', 'nodejs', version: '>= 18', required: false)
-# ./dev test nodejs has it there.
-nodejs_hiredis = '../build-hiredis/1.2.0/src'
+npm_package = [bash, files('../tools/package/npm_package.sh')]
 nodejs_missing = 'Node.js 18 or bash'
 if node.found() and bash.found()
-  nodejs_missing = run_command(bash, '-c', '''. ../tools/lib/common.sh; . ../tools/lib/apt.sh
-    missing_wasm; [ -e "$1/hiredis.c" ] || echo "the source of hiredis"''', 'bash', nodejs_hiredis,
-    check: true).stdout().strip()
+  nodejs_missing = run_command(npm_package, 'missing', check: true).stdout().strip()
 endif
 have_nodejs = nodejs_missing == ''
 
@@ -18,8 +15,7 @@ if have_nodejs
     'redlock.wasm',
     output: 'redlock.wasm',
     depfile: 'redlock.wasm.d',
-    command: [bash, '-euc', '. "$1/tools/lib/wasm.sh"; wasm_target "$@"', 'bash', '@SOURCE_ROOT@',
-      'nodejs' / nodejs_hiredis, '@OUTPUT@', '@DEPFILE@'],
+    command: [npm_package, 'wasm', '@OUTPUT@', '@DEPFILE@'],
   )
   nodejs_package = [
     custom_target(
@@ -27,8 +23,7 @@ if have_nodejs
       input: nodejs_wasm,
       output: 'package.json',
       depfile: 'package.json.d',
-      command: [bash, '-euc', '. "$1/tools/package/npm.sh"; npm_target "$@"', 'bash', '@SOURCE_ROOT@',
-        meson.project_version(), '@INPUT@', '@OUTPUT@', '@DEPFILE@'],
+      command: [npm_package, 'files', meson.project_version(), '@INPUT@', '@OUTDIR@', '@DEPFILE@'],
       build_by_default: true,
     ),
   ]

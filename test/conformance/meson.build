@@ -27,8 +27,7 @@ if have_go
     'conformance driver in Go',
     output: 'driver_go',
     depfile: 'driver_go.d',
-    command: [bash, '-euc', '. "$1/tools/package/go.sh"; go_program "$@"', 'bash', '@SOURCE_ROOT@',
-      '@OUTPUT@', '@DEPFILE@', 'test/conformance/drivers/go'],
+    command: [go_build, 'program', meson.current_source_dir() / 'drivers/go', '@OUTPUT@', '@DEPFILE@'],
   )}
 else
   conformance_missing += {'go': go_missing}

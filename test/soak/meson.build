@@ -26,8 +26,7 @@ if have_go
     'chaos client in Go',
     output: 'chaos_client_go',
     depfile: 'chaos_client_go.d',
-    command: [bash, '-euc', '. "$1/tools/package/go.sh"; go_program "$@"', 'bash', '@SOURCE_ROOT@', '@OUTPUT@',
-      '@DEPFILE@', 'test/soak/go'],
+    command: [go_build, 'program', meson.current_source_dir() / 'go', '@OUTPUT@', '@DEPFILE@'],
   )
 endif
 

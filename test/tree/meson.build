@@ -25,7 +25,6 @@ test('without assertions', find_program('check_ndebug.sh'), suite: 'tree',
   args: [root] + cc.cmd_array())
 test('portability', find_program('check_portability.sh'), suite: 'tree',
   args: [root] + cc.cmd_array())
-test('dev on other systems', find_program('check_dev.sh'), suite: 'tree', args: root)
 test('exported symbols', python, suite: 'tree',
   args: [files('check_symbols.py'), nm.full_path(), redlock_lib.get_shared_lib(),
     redlock_lib.get_static_lib(), redlock_map, c_headers])

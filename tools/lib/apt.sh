@@ -1,4 +1,11 @@
-# tools/lib/apt.sh - install what is missing, and nothing else. Sourced after common.sh.
+# shellcheck shell=bash
+# Installs the Debian packages that are missing, and no others. The bash 3.2 of macOS must be able to
+# source this file, so that ./dev can report that it is too old.
+. tools/lib/common.sh
+
+# Programs that are provided without being installed; see unpack.sh.
+unpacked=$PWD/build/unpacked
+[[ $PATH = *"$unpacked/usr/bin"* ]] || PATH=$PATH:$unpacked/usr/bin:$unpacked/usr/sbin
 
 # die_with_steps REASON - for a system on which ./dev cannot do the work.
 die_with_steps()
@@ -89,19 +96,6 @@ missing_programs()
 	done
 }
 
-# The same for what makes a WebAssembly module of the library, and for Node.js, which runs it. The last one's
-# name depends on the compiler.
-missing_wasm()
-{
-	local major
-	missing_programs clang=clang wasm-ld=lld
-	[ -e /usr/include/wasm32-wasi/stdlib.h ] || echo wasi-libc
-	if have clang && ! [ -e "$(clang -print-resource-dir)/lib/wasi/libclang_rt.builtins-wasm32.a" ]; then
-		major=$(clang -dumpversion)
-		echo "libclang-rt-${major%%.*}-dev-wasm32"
-	fi
-}
-
 # The same for modules of Python: what Debian's own Python can see is there.
 missing_modules()
 {
@@ -111,28 +105,6 @@ missing_modules()
 		python3 -c "import $module" 2>/dev/null || /usr/bin/python3 -c "import $module" 2>/dev/null ||
 			echo "${pair#*=}"
 	done
-}
-
-# Another library that wants the same locks, for the tests.
-missing_neighbours()
-{
-	missing_modules redis.lock=python3-redis
-}
-
-# Programs under which the tests run jobs. The other wrappers are part of every Debian system.
-missing_wrappers()
-{
-	missing_programs sudo=sudo make=make script=bsdutils
-}
-
-# The frameworks in which the Python package is tested. The system's own Python runs them.
-missing_frameworks()
-{
-	local module
-	for module in gunicorn gevent eventlet celery django fastapi starlette redis trio; do
-		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
-	done
-	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
 }
 
 as_root()
@@ -180,30 +152,46 @@ install_packages()
 If it reports that dpkg was interrupted, run 'dpkg --configure -a' as root, and try again."
 }
 
+# install_listed COMMAND... - install the packages that the command prints.
+install_listed()
+{
+	local wanted
+	mapfile -t wanted < <("$@")
+	install_packages "${wanted[@]}"
+}
+
+# install_programs PROGRAM=PACKAGE...
+install_programs()
+{
+	install_listed missing_programs "$@"
+}
+
 # install_missing [FUNCTION] - install the packages that the function names, by default missing_packages.
 # Step by step: what OpenSSL needs is known once pkg-config and OpenSSL are there.
+# shellcheck disable=SC2120 # The arguments are optional.
 install_missing()
 {
-	local wanted pass
-	for pass in 1 2 3; do
+	local wanted
+	for _ in 1 2 3; do
 		mapfile -t wanted < <("${1:-missing_packages}" | tr ' ' '\n')
 		if [ ${#wanted[@]} -gt 0 ] && ! have apt-get; then
 			die_with_steps "there is no apt-get to install what is missing (Debian's names): ${wanted[*]}"
 		fi
 		install_packages "${wanted[@]}"
 	done
-	[ "${1:-}" = missing_build_packages ] || link_server
+	[ "${1:-}" = missing_build_packages ] || tools/test/link_server.sh "$unpacked/usr/bin"
 }
 
-# Where this machine gets its Debian packages from; nothing, if it does not.
-debian_site()
+# Skip the task unless this machine can run another Debian system in a chroot.
+need_namespaces()
 {
-	local sites query=(indextargets --format '$(SITE)' 'Created-By: Packages' 'Origin: Debian')
-	have apt-get || return 0
-	sites=$(apt-get "${query[@]}" 2>/dev/null)
-	# It is not known before there are lists.
-	if [ -z "$sites" ] && private_apt_update >/dev/null 2>&1; then
-		sites=$(private_apt "${query[@]}")
-	fi
-	sed /security/d <<<"$sites" | sed -n 1p
+	have apt-get || skip "this needs Debian's apt-get"
+	[ "$(id -u)" = 0 ] || have sudo || skip "this needs root or sudo"
+	as_root unshare --mount --pid --fork true 2>/dev/null || skip "this needs mount and PID namespaces"
+}
+
+# is_debian RELEASE - whether this machine runs that release.
+is_debian()
+{
+	grep -qsx "VERSION_CODENAME=$1" /etc/os-release
 }

@@ -1,4 +1,6 @@
-# tools/lib/compose.sh - the five masters of docker-compose.yml. Sourced after common.sh and apt.sh.
+# shellcheck shell=bash
+# Manages the five masters of docker-compose.yml.
+. tools/lib/apt.sh
 
 compose_nodes=(node{1..5})
 compose_network=libredlock-nodes
@@ -159,11 +161,7 @@ compose_take_turn()
 		say "waiting for another run's cluster to be free ($compose_lock)"
 		flock 9
 	fi
-}
-
-compose_end_turn()
-{
-	exec 9>&-
+	export REDLOCK_HAS_CLUSTER_TURN=1
 }
 
 # compose, heard only when it fails.
@@ -246,37 +244,4 @@ compose_give_back()
 		compose_down || true
 	fi
 	compose_found=()
-}
-
-# ---- ./dev cluster -------------------------------------------------------------------------------
-
-compose_urls()
-{
-	echo redis://127.0.0.1:{6401..6405}
-}
-
-cluster_verb()
-{
-	local verb=${1:-help}
-	if [ $# -gt 0 ]; then
-		shift
-	fi
-	case "$verb" in
-	image | up | down | status | logs) compose_needs_docker ;;
-	esac
-	case "$verb" in
-	image) compose_make_image "${1:-$compose_local_image}" ;;
-	up)
-		compose_needs_ports
-		compose_up
-		say "five masters are up: export REDLOCK_NODES=\"$(compose_urls)\""
-		;;
-	down) compose_down ;;
-	status) compose ps ;;
-	logs) compose logs "$@" ;;
-	*)
-		warn "usage: ./dev cluster image [TAG] | up | down | status | logs [NODE]"
-		return 2
-		;;
-	esac
 }

@@ -1,9 +1,7 @@
 # shellcheck shell=bash
-# tools/lib/unpack.sh - provide programs whose packages would start a system service if they were
-# installed. They are kept under build/, at the end of PATH. Sourced after common.sh and apt.sh.
-
-unpacked=$PWD/build/unpacked
-PATH=$PATH:$unpacked/usr/bin:$unpacked/usr/sbin
+# Provides programs whose packages would start a system service if they were installed. They are
+# unpacked under build/, at the end of PATH.
+. tools/lib/apt.sh
 
 private_apt_options=(-c "$PWD/tools/lib/apt_without_hooks.conf" -o Dir::Cache="$unpacked/apt"
 	-o Dir::State::lists="$unpacked/apt/lists" -o APT::Sandbox::User= -o Acquire::Languages=none)
@@ -51,18 +49,16 @@ unpack_packages()
 	rm -rf "$downloads"
 }
 
-# For the SQL in the manual. The names of PostgreSQL's packages include its version.
-unpack_database()
+# Print the Debian mirror that this machine uses, if there is one.
+debian_site()
 {
-	local version initdb='usr/lib/postgresql/*/bin/initdb'
-	if ! compgen -G "/$initdb" >/dev/null && ! compgen -G "$unpacked/$initdb" >/dev/null; then
-		unpack_prepare postgresql
-		version=$(would_install postgresql | sed -n 's/^postgresql-\([0-9]*\)$/\1/p')
-		unpack_packages "postgresql-$version" "postgresql-client-$version"
+	# shellcheck disable=SC2016 # apt expands it.
+	local sites query=(indextargets --format '$(SITE)' 'Created-By: Packages' 'Origin: Debian')
+	have apt-get || return 0
+	sites=$(apt-get "${query[@]}" 2>/dev/null)
+	# apt knows it only after it has fetched package lists.
+	if [ -z "$sites" ] && private_apt_update >/dev/null 2>&1; then
+		sites=$(private_apt "${query[@]}")
 	fi
-}
-
-link_server()
-{
-	tools/test/link_server.sh "$unpacked/usr/bin"
+	sed /security/d <<<"$sites" | sed -n 1p
 }

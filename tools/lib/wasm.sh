@@ -1,23 +1,33 @@
 # shellcheck shell=bash
-# tools/lib/wasm.sh - the library as a WebAssembly module, the same bytes on each machine: built by one
-# Debian's compiler, of the hiredis of a Debian that still gets fixes. Sourced after debian.sh.
+# Builds the library as a WebAssembly module, for the Node.js and Go packages.
+. tools/lib/hiredis.sh
 
+# Published modules are built with this Debian release's compiler, so that they are reproducible.
+# shellcheck disable=SC2034 # For the scripts that source this file.
 wasm_builder=bookworm
-wasm_sources=trixie
 
-# wasm_make_builder SITE
-wasm_make_builder()
+# The packages that are missing for building the module. The name of the last one is known only when
+# clang is installed.
+missing_wasm()
 {
-	# shellcheck disable=SC2016 # For the shell of mmdebstrap.
-	extracted_root builder "$wasm_builder" "deb $1 $wasm_builder main" "deb-src $1 $wasm_sources main" \
-		--include=base-files,bash,clang,coreutils,dpkg-dev,findutils,grep,gzip,lld,sed,wasi-libc,xz-utils \
-		--include=libclang-rt-14-dev-wasm32 \
-		--extract-hook='ln -s bash "$1/bin/sh"' \
-		"$(extracted_sources "hiredis/$wasm_sources")"
+	local major
+	missing_programs clang=clang wasm-ld=lld
+	[ -e /usr/include/wasm32-wasi/stdlib.h ] || echo wasi-libc
+	if have clang && ! [ -e "$(clang -print-resource-dir)/lib/wasi/libclang_rt.builtins-wasm32.a" ]; then
+		major=$(clang -dumpversion)
+		echo "libclang-rt-${major%%.*}-dev-wasm32"
+	fi
 }
 
-# wasm_build HIREDIS DIR [names] - in the builder, or in the same Debian: redlock.wasm, and the
-# licences of what else is in it.
+# Install the compiler, and download hiredis.
+wasm_prepare()
+{
+	install_programs clang=clang
+	install_listed missing_wasm
+	hiredis_source 1.2.0
+}
+
+# wasm_build HIREDIS DIR [names] - write redlock.wasm, and the licenses of the code that it contains.
 wasm_build()
 {
 	mkdir -p "$2/licenses"
@@ -25,25 +35,4 @@ wasm_build()
 	cp "$1/debian/copyright" "$2/licenses/hiredis"
 	cp /usr/share/doc/wasi-libc/copyright "$2/licenses/wasi-libc"
 	cp /usr/share/doc/libclang-rt-*-wasm32/copyright "$2/licenses/compiler-rt"
-}
-
-# wasm_prepare [PACKAGE...] - have what makes the module here, and these packages. The name of one depends on another.
-wasm_prepare()
-{
-	local wanted pass
-	for pass in 1 2; do
-		mapfile -t wanted < <(missing_wasm)
-		install_packages "${wanted[@]}" "$@"
-		set --
-	done
-	hiredis_source 1.2.0
-}
-
-# wasm_target SOURCE HIREDIS OUT DEPFILE - for ninja: the module as this machine's compiler makes it, and what it
-# is made of.
-wasm_target()
-{
-	"$1/lib/wasm/build.sh" "$1/$2" "$3"
-	find "$1/lib" "$1/include" \( -name '*.[ch]' -o -name '*.def' -o -name build.sh -o -name clang.cfg \) \
-		-exec echo "$3:" {} + >"$4"
 }

@@ -1,39 +1,30 @@
-# shellcheck shell=bash
-# tools/package/npm.sh - the package for Node.js: what npm installs. Sourced after wasm.sh.
+#!/usr/bin/env bash
+# npm.sh [try|again] - build the Node.js package reproducibly. With try, also test it in a clean system.
+# With again, only check that a second build gives the same package.
+set -euo pipefail
+. tools/lib/build.sh
+. tools/lib/clean_root.sh
+. tools/lib/wasm.sh
 
-# npm_files SOURCE VERSION WASM DIR - what programs need of it. The WebAssembly module is embedded in wasm.js,
-# since bundlers take JavaScript files only.
-npm_files()
+# npm_make_builder MIRROR - hiredis comes from a release that still gets security fixes.
+npm_make_builder()
 {
-	local encoded
-	mkdir -p "$4"
-	cp "$1"/nodejs/*.{js,mjs,d.ts} "$4"
-	encoded=$(base64 <"$3" | tr -d '\n')
-	printf '%s\n' "'use strict';" "// Generated: libredlock as a WebAssembly module, in Base64." \
-		"module.exports = '$encoded';" >"$4/wasm.js"
-	sed "s/@version@/$2/" "$1/nodejs/package.json" >"$4/package.json"
+	# shellcheck disable=SC2016 # For the shell of mmdebstrap.
+	extracted_root builder "$wasm_builder" "deb $1 $wasm_builder main" "deb-src $1 trixie main" \
+		--include=base-files,bash,clang,coreutils,dpkg-dev,findutils,grep,gzip,lld,sed,wasi-libc,xz-utils \
+		--include=libclang-rt-14-dev-wasm32 \
+		--extract-hook='ln -s bash "$1/bin/sh"' \
+		"$(extracted_sources "hiredis/trixie")"
 }
 
-# npm_readme PAGE - its beginning: how to install it, and the first lock. Links to other pages lead nowhere
-# in a package.
+# npm_readme PAGE - print its first two sections, without the links to other pages.
 npm_readme()
 {
 	perl -0pe 's/(\n## .*?\n## .*?)\n## .*/$1/s; s/\[([^\]]*)\]\((?!https?:)[^)]*\)/$1/g' "$1"
 	printf '\n%s\n' "All options and errors are described in index.d.ts."
 }
 
-# npm_target SOURCE VERSION WASM PACKAGE_JSON DEPFILE - for ninja: the same, and what it is made of. The folder is
-# new when a file is.
-npm_target()
-{
-	local dir
-	dir=$(dirname "$4")
-	rm -f "$dir"/*.{js,mjs,ts}
-	npm_files "$1" "$2" "$3" "$dir"
-	find "$1/nodejs" "$1/tools/package/npm.sh" -maxdepth 1 -exec echo "$4:" {} + >"$5"
-}
-
-# npm_pack - in the builder. Names, times and owners are the same each time.
+# Build the tarball in /out, with a fixed order, times and owners. This runs in the builder.
 npm_pack()
 {
 	local version
@@ -41,7 +32,7 @@ npm_pack()
 	unpack_sources
 	wasm_build /source/hiredis_*/ /out/package
 	wasm_build /source/hiredis_*/ /out/wasm-named names # For go.sh.
-	npm_files . "$version" /out/package/redlock.wasm /out/package
+	tools/package/npm_package.sh files "$version" /out/package/redlock.wasm /out/package
 	rm /out/package/redlock.wasm
 	npm_readme docs/nodejs.md >/out/package/README.md
 	cp LICENSE /out/package
@@ -50,7 +41,7 @@ npm_pack()
 		--mtime=1985-10-26T08:15:00Z --files-from=- -cf - | gzip -9n >"libredlock-$version.tgz"
 }
 
-# npm_make_system SITE
+# npm_make_system MIRROR
 npm_make_system()
 {
 	extracted_root system "$wasm_builder" "deb $1 $wasm_builder main" \
@@ -58,9 +49,9 @@ npm_make_system()
 		--include=jest,node-jsdom,node-rollup-plugin-commonjs,node-rollup-plugin-node-resolve,rollup,webpack,esbuild
 }
 
-# npm_try DIR - in a Debian with Node.js, npm and TypeScript: a program that imports the package, and the same
-# one with require(), keep their locks while two of five servers die. The bundlers and Jest are tried
-# there, too: their Debian packages cannot be installed beside another Node.js.
+# npm_try DIR - in a Debian with Node.js, npm and TypeScript, check that an ES module and a CommonJS
+# program keep their locks while two of five servers are killed. The bundlers and Jest are tested there
+# too, because their Debian packages cannot be installed beside another Node.js.
 npm_try()
 {
 	local dir=$1 urls job trial
@@ -73,7 +64,7 @@ npm_try()
 	mkdir "$dir/system/try"
 	cp "$dir"/builder/out/*.tgz examples/nodejs/report.mjs nodejs/test/{types.ts,support.js,toolchains.test.js} \
 		"$dir/system/try"
-	# shellcheck disable=SC2016 # For the shell in there.
+	# shellcheck disable=SC2016 # The inner shell expands these.
 	clean_run "$dir/system" dash -euxc '
 		cd /try
 		export REDLOCK_NODES="$1"
@@ -97,7 +88,7 @@ npm_try()
 	trial=$!
 	for job in report summary; do
 		until build/cli/redlock status --json "$job" | grep '"held": *true'; do
-			kill -0 "$trial" # It has not failed.
+			kill -0 "$trial" # Fail if it has exited.
 			sleep 0.2
 		done
 	done
@@ -105,24 +96,36 @@ npm_try()
 	wait "$trial"
 }
 
-# node_verb [try]
-node_verb()
+# Check that a copy of the sources in another directory gives the same package as the one in build/.
+npm_again()
 {
-	if [ "${1:-}" = try ]; then
-		build_targets cli/redlock # It starts the servers.
-	fi
-	package_dir=build-package/node
-	package_start node "$@"
-	extracted_build wasm_make_builder "building the package" npm_pack
-	if [ "${1:-}" = try ]; then
-		[ -n "$(find "$package_dir" -name system.tar -mtime -1 -newer tools/package/npm.sh)" ] ||
-			logged system "a Debian with Node.js, npm and TypeScript" npm_make_system "$(package_site)"
-		extracted_try "installing it there, and holding a lock while servers die" npm_try "$package_work"
-	fi
-	mkdir -p build
-	rm -f build/libredlock-*.tgz
-	cp "$package_work"/builder/out/*.tgz build/
-	cp -r "$package_work"/builder/out/wasm-named build/
-	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build build-package
-	ls -l build/libredlock-*.tgz
+	local copy
+	copy=$(mktemp -d)
+	on_exit "as_root rm -rf ${copy@Q}"
+	source_tree "$copy" libredlock
+	git init -q "$copy/libredlock"
+	install -D -t "$copy/libredlock/build-package/node" build-package/node/builder.tar
+	"$copy/libredlock/dev" package node
+	cmp build/libredlock-*.tgz "$copy"/libredlock/build/libredlock-*.tgz
 }
+
+call_if_asked "$@"
+if [ "${1:-}" = again ]; then
+	npm_again
+	exit
+elif [ "${1:-}" = try ]; then
+	build_targets cli/redlock # It starts the servers.
+fi
+package_start node "$@"
+extracted_build npm_make_builder "building the package" npm_pack
+if [ "${1:-}" = try ]; then
+	[ -n "$(find "$package_dir" -name system.tar -mtime -1 -newer tools/package/npm.sh)" ] ||
+		logged system "a Debian with Node.js, npm and TypeScript" npm_make_system "$(package_site)"
+	extracted_try "installing it there, and holding a lock while servers die" npm_try "$package_work"
+fi
+mkdir -p build
+rm -f build/libredlock-*.tgz
+cp "$package_work"/builder/out/*.tgz build/
+cp -r "$package_work"/builder/out/wasm-named build/
+[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build build-package
+ls -l build/libredlock-*.tgz

@@ -1,17 +1,19 @@
-# shellcheck shell=bash
-# tools/package/wheel.sh - the Python package as wheels that need nothing installed: libredlock, hiredis and
-# libuv are one library inside. OpenSSL is not, since each of its fixes would need new wheels: the
-# library loads it when a client has a rediss:// node. Sourced after debian.sh.
+#!/usr/bin/env bash
+# Build self-contained Python wheels, in which libredlock, hiredis and libuv are one library. OpenSSL is
+# left out, because each of its fixes would need new wheels. The library loads it when a client has a
+# rediss:// node.
 #
-# They are built in an old Debian, so they run on old systems; since nothing changes there, the same
-# sources give the same bytes on each machine. hiredis and libuv are those of a Debian that still gets
-# fixes.
+# The wheels are built in an old Debian release, so they run on old systems and are reproducible.
+# hiredis and libuv come from a release that still gets security fixes.
+set -euo pipefail
+. tools/lib/build.sh
+. tools/lib/clean_root.sh
 
 wheel_builder=bullseye
 wheel_sources=trixie
 wheel_pythons=(bullseye bookworm trixie)
 
-# wheel_make_builder SITE - the meson of that Debian is too old for us.
+# wheel_make_builder MIRROR - Meson comes from a newer release, because the builder's is too old.
 wheel_make_builder()
 {
 	# shellcheck disable=SC2016 # For the shell of mmdebstrap.
@@ -23,7 +25,7 @@ wheel_make_builder()
 		"$(extracted_sources {hiredis,libuv1}/"$wheel_sources")"
 }
 
-# wheel_make_pythons SITE - pip does not start without certificates.
+# wheel_make_pythons MIRROR - create a system for each Python. pip does not start without certificates.
 wheel_make_pythons()
 {
 	local suite
@@ -37,13 +39,13 @@ wheel_make_pythons()
 	done
 }
 
-# wheel_library COMPILER DIR - in the builder, as all up to wheel_build().
+# wheel_library COMPILER DIR - build DIR/libredlock.so.
 wheel_library()
 {
 	local dir=$2 source
 	export CC=$1 REALGCC=gcc DEB_VENDOR=Debian PKG_CONFIG_LIBDIR=$dir/lib/pkgconfig
 	eval "$(dpkg-buildflags --export=sh)"
-	# Where a long has 64 bits, _FILE_OFFSET_BITS does no more than to ask for functions of glibc 2.28.
+	# On 64-bit systems, the only effect of _FILE_OFFSET_BITS is to require glibc 2.28.
 	CFLAGS+=" -U_FILE_OFFSET_BITS -ffunction-sections -fdata-sections"
 	LDFLAGS+=" -Wl,--gc-sections"
 	for source in /source/*/; do
@@ -69,7 +71,7 @@ wheel_library()
 	strip -o "$dir/libredlock.so" "$dir/redlock/lib/libredlock.so"
 }
 
-# wheel_systems LIBRARY - those that it runs on, as pip calls them: from what it needs.
+# wheel_systems LIBRARY - print the wheel's platform tags, which follow from the libc that it needs.
 wheel_systems()
 {
 	local needs version musl
@@ -79,17 +81,18 @@ wheel_systems()
 		version=$("$musl" 2>&1 | sed -n 's/^Version \([0-9]*\)\.\([0-9]*\).*/\1_\2/p')
 		echo "musllinux_${version}_$(uname -m)"
 	elif [ -z "$needs" ] || grep -vE '^(ld-linux.*|lib(c|dl|pthread|rt))\.so\.[0-9]$' <<<"$needs" >&2; then
-		die "$1 has to need the C library, and no other"
+		die "$1 must depend on libc and on no other library"
 	else
 		version=$(objdump -T "$1" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1)
 		version=${version#GLIBC_}
 		echo "manylinux_${version/./_}_$(uname -m)$(
-			# Its name for pip before 20.3.
+			# pip before 20.3 knows only this tag.
 			[ "$version" != 2.17 ] || echo ".manylinux2014_$(uname -m)"
 		)"
 	fi
 }
 
+# Build the wheels for glibc and musl into /wheels. This runs in the builder.
 wheel_build()
 {
 	local source compiler dir systems
@@ -106,20 +109,20 @@ wheel_build()
 		mkdir "$dir/licenses"
 		cp LICENSE "$dir/licenses/libredlock"
 		for source in /source/*/; do
-			# Without those of documents and build scripts.
+			# Omit the licenses that cover only documentation and build scripts.
 			perl -00 -ne 'print unless /^License: (Apache|CC|GPL)/m' "$source/debian/copyright" \
 				>"$dir/licenses/$(basename "$source")"
 		done
 		PYTHONPATH=python python3 -c 'import sys, build_redlock as b; b.pack(*sys.argv[1:])' \
 			/wheels "$systems" "$dir"
 	done
-	# A program for musl: there is no Python on it in Debian.
+	# Debian has no Python for musl, so a C program tests that library.
 	ln -s libredlock.so "$dir/libredlock.so.0"
 	musl-gcc -Iinclude examples/threads.c -o /threads -L"$dir" -lredlock -Wl,-rpath,"$dir"
 }
 
-# wheel_try DIR - in a network of its own: each Python has the wheel, and nothing else. pip has to find
-# out which one is for it.
+# wheel_try DIR - test with each Python, in a system that has nothing else. pip must choose the right
+# wheel by itself.
 wheel_try()
 {
 	local dir=$1 suite root urls=(redis://localhost:700{1,2,3})
@@ -134,7 +137,7 @@ wheel_try()
 		mkdir "$root/try"
 		cp -r "$dir"/builder/wheels/* "$dir/certs" python/tests/{support,test_{wheel,asyncio,tls}}.py \
 			"$root/try"
-		# shellcheck disable=SC2016 # For the shell in there.
+		# shellcheck disable=SC2016 # The inner shell expands these.
 		clean_run "$root" dash -euxc '
 			cd /try
 			export REDLOCK_NODES="$1" TLS_NODE="$2" TLS_WRONG_HOST="$3" TEST_DIR=/try
@@ -148,22 +151,17 @@ wheel_try()
 	{ clean_run "$dir/builder" /threads "$TLS_NODE" 2>&1 || true; } | grep 'needs OpenSSL.*install'
 }
 
-wheel_verb()
-{
-	local wanted
-	mapfile -t wanted < <(missing_programs openssl=openssl) # For the certificates of the test.
-	install_packages "${wanted[@]}"
-	build_targets cli/redlock # It starts the servers.
-	package_dir=build-package/wheel
-	package_start wheel
-	logged pythons "systems with Python and nothing else: ${wheel_pythons[*]}" \
-		wheel_make_pythons "$(package_site)"
-	# A builder from an earlier version of this file may lack a package.
-	[ "$package_dir/builder.tar" -nt tools/package/wheel.sh ] || rm -f "$package_dir/builder.tar"
-	extracted_build wheel_make_builder "building the wheels" wheel_build
-	extracted_try "installing them into empty environments, and taking locks" wheel_try "$package_work"
-	rm -f build/libredlock-*.whl
-	cp "$package_work"/builder/wheels/* build/
-	[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build-package build/libredlock-*.whl
-	ls -l build/libredlock-*.whl
-}
+call_if_asked "$@"
+install_programs openssl=openssl # For the certificates of the test.
+build_targets cli/redlock # It starts the servers.
+package_start wheel
+logged pythons "systems with Python and nothing else: ${wheel_pythons[*]}" \
+	wheel_make_pythons "$(package_site)"
+# A builder from an earlier version of this file may lack a package.
+[ "$package_dir/builder.tar" -nt tools/package/wheel.sh ] || rm -f "$package_dir/builder.tar"
+extracted_build wheel_make_builder "building the wheels" wheel_build
+extracted_try "installing them into empty environments, and taking locks" wheel_try "$package_work"
+rm -f build/libredlock-*.whl
+cp "$package_work"/builder/wheels/* build/
+[ -z "${SUDO_UID:-}" ] || chown -R "$SUDO_UID" build-package build/libredlock-*.whl
+ls -l build/libredlock-*.whl

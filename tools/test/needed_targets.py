@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Print what has to be built for the tests of some suites, as paths for ninja.
+"""Print what has to be built for some suites or tests, as paths for ninja.
 
-usage: needed_targets.py BUILD_DIR SUITE...
+usage: needed_targets.py BUILD_DIR SUITE...|TEST...
 """
 
 import json
@@ -12,13 +12,21 @@ import sys
 
 def main() -> None:
     build = pathlib.Path(sys.argv[1]).resolve()
-    suites = set(sys.argv[2:])
+    names = set(sys.argv[2:])
+    if len({" " in name for name in names}) > 1:
+        sys.exit("error: name either suites or tests, not both")
     info = build / "meson-info"
     targets = json.loads((info / "intro-targets.json").read_text(encoding="utf-8"))
     tests = json.loads((info / "intro-tests.json").read_text(encoding="utf-8"))
     files = {target["id"]: target["filename"] for target in targets}
-    # Meson puts the project's name before a suite's.
-    wanted = [test for test in tests if suites & {suite.split(":")[-1] for suite in test["suite"]}]
+    # Meson would silently ignore a test that does not exist.
+    if unknown := {name for name in names if " " in name} - {test["name"] for test in tests}:
+        sys.exit(f"error: this build has no test '{min(unknown)}'")
+    # Meson prefixes the name of a suite with that of the project.
+    wanted = [
+        test for test in tests
+        if names & {test["name"], *(suite.split(":")[-1] for suite in test["suite"])}
+    ]
     paths = {path for test in wanted for target in test["depends"] for path in files[target]}
     print("\n".join(sorted(os.path.relpath(path, build) for path in paths)))
 

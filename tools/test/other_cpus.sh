@@ -1,14 +1,15 @@
-# shellcheck shell=bash
-# tools/test/other_cpus.sh - unit and simulator tests on other processors, and on musl in place of glibc.
-# Sourced after other_debian.sh.
+#!/usr/bin/env bash
+# Run the unit and sim suites on other processors, and with musl instead of glibc.
 #
-# A small Debian in build-roots/ has the cross compilers and the libraries of each processor; qemu runs
-# what comes out. armel has no atomic operations on 64 bits, s390x is big-endian. The libraries for musl
+# A small Debian in build-roots/ has the cross compilers and each processor's libraries, and qemu runs
+# the programs. armel has no 64-bit atomic operations, and s390x is big-endian. The libraries for musl
 # are built from Debian's sources.
+set -euo pipefail
+. tools/lib/debian_root.sh
+. tools/lib/tally.sh
 
 cpus=(armel armhf s390x)
 cpus_root=bookworm
-cpus_packages=(gcc libc6-dev meson ninja-build pkgconf patch qemu-user musl-tools dpkg-dev cmake make)
 musl_home=$roots_home/$cpus_root/musl
 
 cpus_install()
@@ -24,10 +25,10 @@ cpus_install()
 			--no-install-recommends "${wanted[@]}"
 }
 
-# musl-gcc looks in folders of its own alone, which lack the headers of Linux.
+# musl-gcc searches only its own directories, which lack the Linux headers.
 musl_install()
 {
-	# shellcheck disable=SC2016 # For the shell in there.
+	# shellcheck disable=SC2016 # The inner shell expands these.
 	in_root "$cpus_root" sh -ec '
 		sed "s/^deb /deb-src /" /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
 		apt-get -q update
@@ -45,7 +46,7 @@ musl_install()
 			make -C "$each/build" install
 		done
 		make -C hiredis-*/ CC="$CC" PREFIX="$1/prefix" LIBRARY_PATH=lib install
-		ln -s libcheck.a prefix/lib/libcheck_pic.a # As Debian calls it in check.pc.
+		ln -s libcheck.a prefix/lib/libcheck_pic.a # The name that check.pc has in Debian.
 	' sh "$musl_home"
 }
 
@@ -67,7 +68,7 @@ endian = 'little'
 FILE
 }
 
-# The compiler's name of it.
+# cpu_name PROCESSOR - print its GNU triplet.
 cpu_name()
 {
 	case $1 in
@@ -85,7 +86,7 @@ cpu_qemu()
 	esac
 }
 
-# cpu_file PROCESSOR - what meson wants to know of it.
+# cpu_file PROCESSOR - print its Meson cross file.
 cpu_file()
 {
 	local name endian=little
@@ -111,19 +112,6 @@ endian = '$endian'
 FILE
 }
 
-cpus_get()
-{
-	local home=$roots_home/$cpus_root root_packages=("${cpus_packages[@]}")
-	root_get "$cpus_root" || return 1
-	[ ! -e "$home/system/processors" ] || return 0
-	say "installing the cross compilers into $home"
-	(cpus_install && musl_install) >"$home/log" 2>&1 || {
-		tail -n 20 "$home/log" >&2
-		return 1
-	}
-	touch "$home/system/processors"
-}
-
 # cpu_build PROCESSOR DIR
 cpu_build()
 {
@@ -141,16 +129,26 @@ cpu_build()
 	in_root "$cpus_root" ninja -C "$dir" "${targets[@]}"
 }
 
-# Fewer schedules: qemu is some ten times slower than the processor.
-cpus_tests()
-{
-	local each dir
-	meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 meson)
-	for each in "${cpus[@]}" musl; do
-		dir=$roots_home/$cpus_root/build-$each
-		if step "a build for $each" log_on_failure cpu_build "$each" "$dir"; then
-			meson_tests "$dir" testlog --suite unit --suite sim
-		fi
-	done
-	meson_runner=(meson)
-}
+root_get $cpus_root gcc libc6-dev meson ninja-build pkgconf patch python3-pytest qemu-user musl-tools \
+	dpkg-dev cmake make
+installed=$roots_home/$cpus_root/system/processors
+if [ ! -e "$installed" ]; then
+	say "installing the cross compilers"
+	log_on_failure cpus_install
+	log_on_failure musl_install
+	touch "$installed"
+fi
+
+# Run fewer schedules, because qemu is about ten times slower.
+meson_runner=(in_root "$cpus_root" env SIM_SCHEDULES=2000 meson)
+tally_open
+for cpu in "${cpus[@]}" musl; do
+	dir=$roots_home/$cpus_root/build-$cpu
+	say "building for $cpu"
+	if log_on_failure cpu_build "$cpu" "$dir"; then
+		meson_tests "$dir" unit sim
+	else
+		tally_add failed "the build for $cpu"
+	fi
+done
+tally_close

@@ -72,7 +72,7 @@ def judge(test):
     checks, failed = (sum(each[part] for each in sums) for part in (0, 1))
     checks -= sum(kind == "test" for kind, _ in CHECK_SKIP.findall(said))
     if result in GOOD and failed == 0:
-        return [("passed", checks if skipped else max(checks, 1), name), *skipped]
+        return [("passed", checks if sums else 1, name), *skipped]
     # It may also have crashed, or run out of time, after all that it says.
     reason = f"{name} ({result}){complaints(test)}"
     return [("passed", checks - failed, name), ("failed", max(failed, 1), reason), *skipped]

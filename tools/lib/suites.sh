@@ -1,0 +1,59 @@
+# shellcheck shell=bash
+# Installs and builds what the test suites need, in build/.
+. tools/lib/build.sh
+. tools/lib/wasm.sh
+
+# shellcheck disable=SC2034 # For the scripts that source this file.
+main_suites=(tree docs install unit sim live tls hostile cli cluster)
+
+# The frameworks in which the Python package is tested. The system's own Python runs them.
+missing_frameworks()
+{
+	local module
+	for module in gunicorn gevent eventlet celery django fastapi starlette redis trio; do
+		/usr/bin/python3 -c "import $module" 2>/dev/null || echo "python3-$module"
+	done
+	command -v uwsgi_python3 >/dev/null || echo uwsgi-plugin-python3
+}
+
+# Install what the Node.js package needs. If Meson has found it missing before, let it look again.
+nodejs_prepare()
+{
+	install_programs node=nodejs esbuild=esbuild
+	wasm_prepare || return 1
+	if [ -d build/nodejs ] && ! grep -qs '^build nodejs/' build/build.ninja; then
+		meson_setup build --reconfigure
+	fi
+}
+
+# The benchmarks compare with etcd, whose client needs Go.
+unpack_etcd()
+{
+	if have go; then
+		have etcd || (unpack_packages etcd-server) || warn "there is no package for etcd"
+	fi
+}
+
+# build_suites SUITE|TEST...
+build_suites()
+{
+	local suite options=()
+	install_missing
+	for suite in "${@%% *}"; do
+		case $suite in
+		nodejs | conformance | released | groups) nodejs_prepare ;;
+		python) install_listed missing_frameworks ;;
+		interop) install_listed missing_modules redis.lock=python3-redis ;;
+		bench)
+			install_programs gnuplot=gnuplot-nox
+			install_listed missing_modules redis.lock=python3-redis
+			unpack_etcd
+			;;
+		esac
+		if contains "$suite" nodejs conformance released groups python go interop soak; then
+			options=(bindings=enabled)
+		fi
+	done
+	configure_build "${options[@]}"
+	compile_tests build "$@"
+}
