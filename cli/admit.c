@@ -1,12 +1,12 @@
-/* admit.c - the verb admit: nodes that were never used for locks may vote at once.
+/* admit.c - `redlock admit`: lets nodes that were never used for locks vote immediately.
  *
  * An empty server may have lost its leases, so each client waits until those would have expired. An
  * administrator can declare once, for all clients, that the servers are really new. The library
  * records that on the nodes if all nodes of the list have answered and look new (session.c asks it
  * to).
  *
- * So the list has to be complete: a single empty node always looks new. With an old and a new list,
- * only the new list is admitted, since the old nodes are in use. */
+ * The list must be complete, because a single empty node always looks new. With an old and a new
+ * list, only the new list is admitted, since the old nodes are in use. */
 #include "args/args.h"
 #include "common/inspection.h"
 #include "output/output.h"
@@ -138,7 +138,7 @@ static int refuse_part_of_list(const struct args *args)
 	}
 	for (size_t i = 0; i < settings->url_count; i++) {
 		if (rlk_node_list_is_bar(settings->urls[i])) {
-			missing = 0; /* The new list alone is a whole one. */
+			missing = 0; /* The new list is complete by itself. */
 		} else if (has_place(&args->nodes, settings->urls[i])) {
 			common++;
 		} else {
@@ -155,7 +155,7 @@ static int refuse_part_of_list(const struct args *args)
 	return code;
 }
 
-/* Where the new list begins; 0: there is one list. */
+/* Returns the index at which the new list begins, or 0 if there is only one list. */
 static size_t find_new(const struct rlk_node_list *nodes)
 {
 	size_t i = nodes->count;
@@ -165,7 +165,8 @@ static size_t find_new(const struct rlk_node_list *nodes)
 	return i;
 }
 
-/* Each node may have a file of its own, in the order of reports. */
+/* If each node has its own credentials file, keep only the files of the new list, which begins at
+ * @first. The files are in the same order as the nodes in reports. */
 static void choose_credentials(struct args *args, size_t first)
 {
 	const struct rlk_node_list *nodes = &args->nodes;
@@ -185,7 +186,7 @@ static void choose_credentials(struct args *args, size_t first)
 	}
 }
 
-/* Go on with the new list alone. 0 or CODE_USAGE. */
+/* Remove the old list from @args, if there is one. Returns 0 or CODE_USAGE. */
 static int leave_old_list(struct args *args)
 {
 	struct rlk_node_list *nodes = &args->nodes;

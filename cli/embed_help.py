@@ -12,13 +12,13 @@ import sys
 
 def literal(line: str) -> str:
     """The line as a C string. Question marks are escaped, since two can begin a trigraph."""
-    for sign in '\\"?':
-        line = line.replace(sign, "\\" + sign)
+    for char in '\\"?':
+        line = line.replace(char, "\\" + char)
     return f'"{line}\\n"'
 
 
 def main() -> None:
-    print('/* Made from cli/help/ by embed_help.py. */\n#include "tool.h"\n')
+    print('/* Generated from cli/help/ by embed_help.py. */\n#include "tool.h"\n')
     print("const struct help_page help_pages[] = {")
     for path in map(pathlib.Path, sys.argv[1:]):
         text = path.read_text(encoding="ascii")

@@ -1,4 +1,4 @@
-/* settings.c - fills in from the settings of this machine what the command line leaves open.
+/* settings.c - uses the settings of this machine for options that the command line omits.
  *
  * The library reads the settings, as it does for every program without nodes of its own. An option
  * on the command line overrides only its own setting. */
@@ -39,7 +39,7 @@ const char *credentials_exposed(const struct args *args)
 
 /* ---- Settings -------------------------------------------------------------------------------- */
 
-/* Copy all nodes or none: a client that leaves out a node has another majority. */
+/* Copy all nodes or none, because a client that omits a node has a different majority. */
 static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_list *nodes,
 		       struct redlock_error *error)
 {
@@ -57,7 +57,7 @@ static bool copy_nodes(const struct redlock_settings *settings, struct rlk_node_
 	return true;
 }
 
-/* One name on each line. */
+/* @names has one path on each line. */
 static void fill_credentials(struct credentials_files *files, const char *names)
 {
 	if (files->count > 0 || names == NULL || (files->names = strdup(names)) == NULL) {

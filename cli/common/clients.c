@@ -96,7 +96,7 @@ static void describe_role(const struct client_shown *client, size_t place, char 
 	}
 }
 
-/* The time of day; with the date if that is another one. */
+/* Format the time of day, and include the date unless it is today. */
 static void describe_time(int64_t unix_ms, char *text, size_t size)
 {
 	time_t at = (time_t)(unix_ms / 1000);

@@ -1,8 +1,8 @@
 /* explain.c - why a lock was not acquired, and what to do about it, in one message.
  *
  * "Held by another owner" can mislead: the owner may be the `redlock run` that started this
- * process, or the key may not be a lock at all. No wait helps then, so the nodes are asked what is
- * in the way. All other failures are reported in the words of the library. */
+ * process, or the key may not be a lock at all. Waiting cannot help in those cases, so the key is
+ * inspected to detect them. All other failures are reported with the library's message. */
 #include "explain.h"
 
 #include "../output/output.h"
@@ -16,7 +16,7 @@
 /* The longest delay that a better message is worth. */
 #define FIND_MS 100
 
-/* ---- What is in the way ---------------------------------------------------------------------- */
+/* ---- What blocks the lock -------------------------------------------------------------------- */
 
 static bool is_word_of(const char *word, size_t length, const char *list)
 {
@@ -46,7 +46,8 @@ static bool is_callers(const struct explain *explain, const struct redlock_holde
 	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
 }
 
-/* A key that never expires is no lock. Only such a key makes an inspection fail with WRONGTYPE. */
+/* A key that never expires is not a lock. Only such a key makes an inspection fail with
+ * WRONGTYPE. */
 static bool is_data(const struct redlock_node_status *node, enum redlock_node_error code)
 {
 	return code == REDLOCK_NODE_ERROR_WRONGTYPE ||
@@ -148,8 +149,9 @@ static bool is_held(const struct outcome *outcome)
 	return outcome->status == REDLOCK_EHELD || outcome->status == REDLOCK_ETIMEDOUT;
 }
 
-/* Is the question worth asking? With --once the exit code depends on the answer. But a held lock
- * is then nearly always another machine's: it can be the caller's only inside `redlock run`. */
+/* Returns true if the obstacle is worth looking up. With --once, the exit status depends on it.
+ * However, a held lock is then nearly always another machine's, and can be the caller's only inside
+ * `redlock run`. */
 static bool is_asked_for(const struct args *args, const struct outcome *outcome)
 {
 	if (args->run.once_ms > 0) {

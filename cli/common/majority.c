@@ -1,4 +1,4 @@
-/* majority.c - which nodes are enough: a majority of each list; pure. */
+/* majority.c - checks whether a set of nodes is a majority of each list. */
 #include "majority.h"
 
 /* ---- Sets of nodes --------------------------------------------------------------------------- */
@@ -61,7 +61,7 @@ bool majority_needs_all(const struct majority *majority)
 	       later.lists[1].quorum != majority->lists[1].quorum;
 }
 
-/* How many lists have a majority among these nodes. */
+/* Returns the number of lists that have a quorum among @nodes. */
 static size_t count_agreeing(const struct majority *majority, uint32_t nodes)
 {
 	size_t count = 0;
@@ -82,7 +82,7 @@ bool majority_blocked(const struct majority *majority, uint32_t nodes)
 	return !majority_reached(&later, ~nodes);
 }
 
-/* ---- In words -------------------------------------------------------------------------------- */
+/* ---- As text --------------------------------------------------------------------------------- */
 
 static struct majority_text format(const struct majority *majority, const size_t *numbers)
 {
@@ -125,8 +125,8 @@ const char *majority_list_name(const struct majority *majority, size_t node)
 
 /* ---- As JSON --------------------------------------------------------------------------------- */
 
-/* Scripts look for "quorum" and "nodes" in the text of the whole object: so here they have other
- * names. */
+/* These members are not named "quorum" and "nodes", because scripts search the text of the whole
+ * object for those names. */
 void majority_json(struct json *json, const struct majority *majority, majority_address_cb address,
 		   const void *data)
 {

@@ -1,7 +1,7 @@
-/* majority.h - which nodes are enough: a majority of each list; pure.
+/* majority.h - checks whether a set of nodes is a majority of each list.
  *
- * Mostly there is one list. While the servers are being changed there are two, the old one and the
- * new one. Sets of nodes are bits: bit i stands for node i of a report or an inspection. */
+ * There is usually one list, but an old and a new one while the servers are being changed. A set of
+ * nodes is a bit mask, in which bit i stands for node i of a report or an inspection. */
 #ifndef CLI_COMMON_MAJORITY_H
 #define CLI_COMMON_MAJORITY_H
 
@@ -11,13 +11,13 @@
 
 /* ---- Sets of nodes --------------------------------------------------------------------------- */
 
-/* How many nodes are in a set. */
+/* Returns the number of nodes in a set. */
 size_t count_nodes(uint32_t nodes);
-/* How many of them are in this list. */
+/* Returns how many of @nodes belong to @list. */
 size_t count_nodes_in(const struct redlock_list *list, uint32_t nodes);
-/* The nodes that answered with @vote. */
+/* Returns the nodes that answered with @vote. */
 uint32_t nodes_with_vote(const struct redlock_report *report, enum redlock_vote vote);
-/* The nodes that have granted or refused the lock, or were not waited for. */
+/* Returns the nodes that have granted or refused the lock, or were not waited for. */
 uint32_t nodes_that_vote(const struct redlock_report *report);
 
 /* ---- Majorities ------------------------------------------------------------------------------ */
@@ -26,41 +26,42 @@ uint32_t nodes_that_vote(const struct redlock_report *report);
 
 /* The lists of nodes, each with the quorum that it needs. */
 struct majority {
-	size_t list_count; /* 0: not known yet. */
+	size_t list_count; /* 0 if the lists are not known yet. */
 	struct redlock_list lists[MAJORITY_LISTS_MAX];
 };
 
 /* Copy the lists of a report or an inspection, to keep them after its callback. */
 struct majority majority_of(const struct redlock_list *lists, size_t count);
 
-/* The quorums after the restart guard: early votes need all nodes, later ones a majority. */
+/* Returns the quorums that apply after the restart guard. Early votes need all nodes, whereas later
+ * votes need a majority. */
 struct majority majority_after_guard(const struct majority *majority);
-/* Does a list need more than a majority at the moment? */
+/* Returns true if a list currently needs more than a majority. */
 bool majority_needs_all(const struct majority *majority);
 
-/* Are @nodes a quorum of each list? */
+/* Returns true if @nodes include a quorum of each list. */
 bool majority_reached(const struct majority *majority, uint32_t nodes);
-/* Do @nodes block a majority, whatever the other nodes say? */
+/* Returns true if @nodes can prevent a majority, however the other nodes vote. */
 bool majority_blocked(const struct majority *majority, uint32_t nodes);
 
-/* ---- In words and as JSON -------------------------------------------------------------------- */
+/* ---- As text and as JSON --------------------------------------------------------------------- */
 
 struct majority_text {
 	char text[80];
 };
 
-/* "3 of 5", or "2 of 3 old and 3 of 5 new". */
+/* Format the number of @nodes as "3 of 5", or as "2 of 3 old and 3 of 5 new". */
 struct majority_text majority_format_count(const struct majority *majority, uint32_t nodes);
-/* The smallest quorum, in the form of majority_format_count(). */
+/* Format the smallest quorum like majority_format_count(). */
 struct majority_text majority_format_needed(const struct majority *majority);
-/* "3", or "2 and 3". */
+/* Format the quorum as "3", or as "2 and 3" for two lists. */
 struct majority_text majority_format_quorum(const struct majority *majority);
-/* "old", "new" or "both". */
+/* Returns the list that @node belongs to: "old", "new" or "both". */
 const char *majority_list_name(const struct majority *majority, size_t node);
 
-/* Address of a node; @data is given with the function. */
+/* Returns the address of @node. @data is the pointer that was passed to majority_json(). */
 typedef const char *(*majority_address_cb)(const void *data, size_t node);
-/* Member "lists": for each, its nodes, how many have to agree, and how many do. */
+/* Write the member "lists", with each list's nodes, how many must agree, and how many do. */
 void majority_json(struct json *json, const struct majority *majority, majority_address_cb address,
 		   const void *data);
 

@@ -1,9 +1,9 @@
 /* progress.c - shows the progress of a wait for the lock.
  *
- * At a terminal one line stays up to date: how long the other lease can last, the position in the
- * queue, how long the wait has been. It is gone when the wait is over. Elsewhere, as in a log, a
- * wait for another owner prints nothing; a wait that lacks a majority, or can never end, says why,
- * once. */
+ * On a terminal, one line shows the time left on the other lease, the position in the queue, and
+ * the time spent waiting. The line is erased when the wait finishes. Elsewhere, such as in a log,
+ * waiting for another owner prints nothing, but a wait that lacks a quorum or can never succeed
+ * prints the reason once. */
 #include "explain.h"
 
 #include "majority.h"
@@ -14,12 +14,12 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Do not report nodes for this long: they may still be connecting. */
+/* Wait this long before reporting a missing quorum, because nodes may still be connecting. */
 #define PATIENCE_MS 3000
 /* The restart guard is explained sooner, with the second report of a wait. */
 #define GUARD_PATIENCE_MS 1500
 
-/* ---- The line -------------------------------------------------------------------------------- */
+/* ---- The progress line ----------------------------------------------------------------------- */
 
 /* A background job must not write over what its user types, and a file must not get the line. */
 static bool has_terminal(const struct args *args)
@@ -38,7 +38,8 @@ static int compare_ms(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Time until @needed nodes of @list no longer answer with @vote; -1: not known. */
+/* Returns the time until @needed nodes of @list no longer answer with @vote, or -1 if it is
+ * unknown. */
 static int64_t list_left_ms(const struct redlock_report *report, const struct redlock_list *list,
 			    enum redlock_vote vote, size_t needed)
 {
@@ -57,8 +58,8 @@ static int64_t list_left_ms(const struct redlock_report *report, const struct re
 	return left[needed - 1];
 }
 
-/* Time until enough nodes with @vote have joined @have for a majority of each list. -1: not known,
- * or @have is a majority already. */
+/* Returns the time until enough nodes with @vote become available to form, together with @have, a
+ * majority of each list. Returns -1 if that is unknown, or if @have is already a majority. */
 static int64_t left_ms(const struct redlock_report *report, enum redlock_vote vote, uint32_t have)
 {
 	struct majority majority = majority_of(report->lists, report->list_count);
@@ -106,7 +107,8 @@ static void describe_held(const struct args *args, const struct redlock_report *
 		 args->permits > 0 ? "all permits are held" : "held by another", left, ahead);
 }
 
-/* Time until the restart guard lets enough nodes vote. -1: that alone is not enough. */
+/* Returns the time until the restart guard lets enough nodes vote, or -1 if its expiry is not
+ * enough for a quorum. */
 static int64_t guard_left_ms(const struct redlock_report *report)
 {
 	return left_ms(report, REDLOCK_VOTE_WITHHELD, nodes_that_vote(report));
@@ -149,7 +151,7 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 	}
 	snprintf(line, sizeof line, "redlock: %s: %" PRIu64 " s: %s", name,
 		 report->waited_ms / 1000, why);
-	/* A line that is too long would leave its first half behind. */
+	/* A line that wraps could not be erased completely. */
 	size_t most = columns() - 1;
 	out_show_line(line, most < sizeof line ? most : sizeof line);
 	progress->shown = true;
@@ -163,7 +165,7 @@ void progress_hide(struct progress *progress)
 	}
 }
 
-/* ---- What has to be said --------------------------------------------------------------------- */
+/* ---- Messages -------------------------------------------------------------------------------- */
 
 static void say_no_quorum(struct progress *progress, const struct redlock_report *report)
 {

@@ -1,4 +1,4 @@
-/* job.c - signals the members of the job, and finds out when they are gone.
+/* job.c - signals the members of the job, and finds out when they have exited.
  *
  * COMMAND's process group is signaled as a whole, which is atomic and needs no /proc. The other
  * members are signaled one by one. */
@@ -40,8 +40,8 @@ static bool scan(struct job *job)
 static void force(const struct process *process, bool whole_group, int signum)
 {
 	if (members_is_guardian(process)) {
-		/* It may have recorded members that look like daemons to us. When its tool dies, it
-		 * kills them and exits. */
+		/* A nested guardian may have recorded members that look like daemons to us. When
+		 * its redlock process dies, it kills them and exits. */
 		process_signal(process, SIGCONT);
 	} else if (whole_group && signum == SIGKILL) {
 		/* This also catches a process that forks and exits faster than we can scan. */

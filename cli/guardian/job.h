@@ -23,7 +23,7 @@ enum role {
 struct descendant {
 	struct process process;
 	enum role role;
-	bool nested;	  /* A nested `redlock run` forwards signals to it. */
+	bool nested;	  /* A nested `redlock run` forwards signals to this process. */
 	bool whole_group; /* Its process group consists of members only. */
 	bool claimed;	  /* Its session was part of the job when the job was signaled. */
 	bool had_term;	  /* It was sent TERM, or its parent was before forking it. */
@@ -37,8 +37,8 @@ struct record {
 	struct descendant list[RECORD_MAX];
 };
 
-/* In memory that the tool shares with the guardian. A scan fills the spare record and then switches
- * to it, so the tool finds a complete one whenever the guardian dies. */
+/* This memory is shared by the redlock process and its guardian. A scan fills the spare record and
+ * then switches to it, so redlock finds a complete record whenever the guardian dies. */
 struct records {
 	atomic_int current;
 	struct record both[2];
@@ -47,7 +47,7 @@ struct records {
 struct job {
 	struct records *records;
 	pid_t group;	    /* COMMAND's ID, and that of its group; 0 until it is started. */
-	bool group_gone;    /* That ID may be in use again. */
+	bool group_gone;    /* The group no longer exists, so its ID may have been reused. */
 	bool beyond_group;  /* COMMAND is being stopped, so members outside its group count. */
 	bool has_strangers; /* This process has children that do not descend from COMMAND. */
 	bool killed;
@@ -70,7 +70,7 @@ static inline bool job_group_has(const struct job *job, const struct process *pr
 /* Update the record. Returns false, and keeps the record, if /proc cannot be used. */
 bool members_scan(struct job *job);
 
-/* Is this the guardian of a nested `redlock run`? */
+/* Returns true if @process is the guardian of a nested `redlock run`. */
 bool members_is_guardian(const struct process *process);
 
 /* ---- job.c ----------------------------------------------------------------------------------- */
@@ -86,23 +86,24 @@ void job_claim(struct job *job);
 /* Call job_claim(), and then signal the members. */
 void job_signal(struct job *job, int signum);
 
-/* Is every recorded member known to have had TERM? */
+/* Returns true if every recorded member is known to have been sent TERM. */
 bool job_had_term(const struct job *job);
 
-/* Send TERM to the members that have not had it. Many programs abandon their cleanup if it comes
- * twice. */
+/* Send TERM to the members that have not received it. Many programs abandon their cleanup on a
+ * second TERM. */
 void job_term_rest(struct job *job);
 
 /* Continue the recorded members, because a suspended process cannot handle a signal. */
 void job_continue(const struct job *job);
 
-/* Repeat this until the job is gone, because a member may have forked in the meantime. */
+/* Kill the members. Repeat this until all have exited, because a member may have forked in the
+ * meantime. */
 void job_kill(struct job *job);
 
-/* Have all members exited? Reap children first. */
+/* Returns true if all members have exited. The caller must reap its children first. */
 bool job_is_gone(struct job *job);
 
-/* Has the time to wait after KILL run out? */
+/* Returns true if the wait for the members to exit after KILL has timed out. */
 bool job_is_overdue(const struct job *job);
 
 #endif

@@ -1,4 +1,4 @@
-/* lifeline.c - has the kernel kill COMMAND's group if both the tool and the guardian die.
+/* lifeline.c - makes the kernel kill COMMAND's group if both redlock and its guardian die.
  *
  * Both processes hold both ends of a pipe that is never used. When the second of them exits, one
  * end closes before the other, which is an I/O event on the remaining end. The pipe is set up to

@@ -62,7 +62,7 @@ static const struct descendant *find_parent(const struct scan *scan, const struc
 {
 	struct descendant key = {.process.pid = child->parent};
 	const struct descendant *found = bsearch(&key, scan->list, scan->count, sizeof key, by_pid);
-	/* A younger process has taken the parent's ID during the scan. */
+	/* A younger process cannot be the parent. It has reused the ID during the scan. */
 	return found != NULL && found->process.started <= child->started ? found : NULL;
 }
 
@@ -90,7 +90,7 @@ static bool remains_member(const struct scan *scan, const struct process *member
 	return scan->job->beyond_group && (scan->job->killed || is_claimed(scan, member->session));
 }
 
-/* Is this orphan in a session or a process group that the job has created? */
+/* Returns true if @orphan is in a session or a process group that the job has created. */
 static bool was_left_by_member(const struct scan *scan, const struct process *orphan)
 {
 	const struct record *record = job_record(scan->job);
@@ -131,7 +131,7 @@ static enum role role_of(const struct scan *scan, const struct descendant *one,
 	return !ours && process->session == parent->process.session ? parent->role : ROLE_DETACHED;
 }
 
-/* Returns true if anything has changed. Roles and flags only ever rise. */
+/* Returns true if anything has changed. Roles and flags only ever increase. */
 static bool inherit(const struct scan *scan, struct descendant *one)
 {
 	const struct descendant *parent = find_parent(scan, &one->process);
@@ -169,7 +169,7 @@ static bool has_only_members(const struct scan *scan, pid_t group)
 			return false;
 		}
 	}
-	/* To kill(), 0 and -1 are not the names of groups. */
+	/* kill() does not treat 0 and -1 as group IDs. */
 	return group > 1;
 }
 

@@ -1,10 +1,11 @@
 /* orphans.c - names the processes that outlive COMMAND, or its lease.
  *
- * An application that a deploy script starts in the background ends with the script: nothing may go
- * on without the lock. Without a message, the user would look for the cause elsewhere. And a
- * process that this user may not end does go on without the lock, which has to be reported.
+ * An application that a deploy script starts in the background is terminated when the script exits,
+ * because nothing may keep running without the lock. Without a message, the user would look for the
+ * cause elsewhere. A process that this user lacks permission to terminate does keep running without
+ * the lock, which must be reported too.
  *
- * Nothing here may wait for a network: the guardian has a lease to watch. */
+ * Nothing here may block on the network, because the guardian has a lease to watch. */
 #include "guardian.h"
 
 #include "../output/output.h"
@@ -92,7 +93,7 @@ void orphans_report_killed(const char *lock_name, const struct job *job, const c
 
 /* ---- Processes that cannot be stopped -------------------------------------------------------- */
 
-/* From this machine's own file: the name service may ask a server that does not answer. */
+/* Read /etc/passwd directly, because the name service may query a server that does not answer. */
 static void name_user(char *user, size_t size, uid_t uid)
 {
 	FILE *file = fopen("/etc/passwd", "re");

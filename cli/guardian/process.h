@@ -8,14 +8,14 @@
 #include <sys/types.h>
 
 struct process {
-	uint64_t started; /* In clock ticks. Distinguishes processes that had the same ID. */
+	uint64_t started; /* The start time in ticks, which distinguishes processes with one ID. */
 	pid_t pid;
 	pid_t parent;
 	pid_t group;
 	pid_t session;
 	bool exited;	  /* All of its threads have exited, but it has not been reaped. */
-	bool only_forked; /* It has not executed a program of its own. */
-	char name[16];	  /* Not escaped. Has no arguments, which may hold secrets. */
+	bool only_forked; /* It has forked, but not called exec(). */
+	char name[16];	  /* Not escaped. Excludes the arguments, which may contain secrets. */
 };
 
 /* Parse the contents of /proc/PID/stat. */
@@ -24,13 +24,14 @@ bool process_parse(struct process *process, const char *text);
 /* Returns 0 or an errno. */
 int process_read(struct process *process, pid_t pid);
 
-/* Read @process again. Returns false if it is gone, even if its ID is in use again. */
+/* Read @process again. Returns false if it no longer exists, even if its ID has been reused. */
 bool process_refresh(struct process *process);
 
 /* Send a signal to @process, and never to a later process with the same ID. */
 void process_signal(const struct process *process, int signum);
 
-/* Does this user lack the permission to signal @pid? As for kill(), -@pid is a group. */
+/* Returns true if this user lacks permission to signal @pid. As for kill(), a negative @pid is a
+ * process group. */
 bool process_is_forbidden(pid_t pid);
 
 /* Call @visit for each visible process. Returns false if /proc cannot be used, or if @visit returns

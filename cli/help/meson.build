@@ -1,4 +1,4 @@
-# For the tool and for redlock(1), in the order of that page.
+# The texts for --help and redlock(1), in the order of that manual page.
 help_files = []
 foreach name : ['redlock', 'run', 'lock', 'extend', 'unlock', 'status', 'admit', 'cluster']
   help_files += files(name + '.txt')

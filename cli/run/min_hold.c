@@ -1,4 +1,4 @@
-/* min_hold.c - what becomes of the lock after COMMAND has ended (--min-hold, --once); pure. */
+/* min_hold.c - decides what happens to the lock after COMMAND exits (--min-hold, --once). */
 #include "min_hold.h"
 
 struct min_hold min_hold_begin(uint64_t began_ms, uint64_t min_hold_ms, uint64_t once_ms)

@@ -1,15 +1,15 @@
-/* once.c - run --once: one of several machines runs COMMAND, and the others leave it alone.
+/* once.c - run --once: one of several machines runs COMMAND, and the others skip it.
  *
- * The library tells when another machine has the lock (unless_held). Until then a machine goes on
- * trying, for as long as what is in the way may take to pass by itself:
+ * The library reports when another machine holds the lock (unless_held). Until then, a machine
+ * keeps trying for as long as the obstacle may take to clear by itself:
  *
  *   the votes are split, or keys of a dead client are left      the longest TTL
  *   servers are new or restarted, and may have forgotten locks  the longest TTL
- *   restarted servers load their data                           as long
+ *   restarted servers load their data                           the longest TTL
  *   anything else: servers down, wrong passwords...             a few seconds
  *
  * Each of the first three is timed from when it was first seen, so that servers which restart again
- * and again cannot make a machine wait for ever.
+ * and again cannot make a machine wait forever.
  *
  * After COMMAND, min_hold.c decides what becomes of the lock; the steps that only --once takes are
  * at the end of this file. */
@@ -20,7 +20,7 @@
 
 #include <inttypes.h>
 
-/* For a lost connection, or a slow first one. */
+/* The time allowed for a lost connection, or for a slow first connection. */
 #define TROUBLE_MS 5000
 
 /* ---- Options --------------------------------------------------------------------------------- */
@@ -83,7 +83,7 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 {
 	struct majority now = majority_of(report->lists, report->list_count);
 	struct majority majority = majority_after_guard(&now);
-	/* Nodes that vote, or will after their restart. */
+	/* The nodes that vote, or will vote after their restart guard. */
 	uint32_t well = nodes_that_vote(report) | nodes_with_vote(report, REDLOCK_VOTE_WITHHELD);
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {
@@ -106,7 +106,7 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 		once->since_ms[state] = once->last_ms; /* The earliest possible start. */
 	}
 	if (state != ONCE_TROUBLE) {
-		once->seen[ONCE_TROUBLE] = false; /* The trouble is over. */
+		once->seen[ONCE_TROUBLE] = false; /* A later failure gets a new time limit. */
 	}
 	once->last_ms = report->waited_ms;
 	return report->waited_ms < once->since_ms[state] + once->patience_ms[state];

@@ -1,14 +1,14 @@
 /* reload.c - gives a running command the new list of nodes when its file changes.
  *
- * An administrator changes the servers while commands run for days, and every signal belongs to the
- * command. So the file is polled. The file is read when it has not changed for one interval: a file
- * that is being written, or replaced, is left alone.
+ * An administrator may change the servers while a command runs for days. All signals are meant for
+ * the command, so the file is polled instead. It is read only after it has been unchanged for one
+ * interval, to avoid reading it while it is being written or replaced.
  *
- *   the file changes ---> it is at rest ---> its list is another one ---> the client takes it
- *                                                                    \--> or refuses it: ask again
+ *   the file changes ---> it is stable ----> its list is different -----> the client accepts it
+ *                                                                    \--> or refuses it: retry
  *
- * The client may accept a refused list later. The client has to have "old | new" before it can have
- * "new", and the first step takes as long as new servers do not vote. */
+ * The client may accept a refused list later. It must switch to "old | new" before it can switch to
+ * "new", and that first step lasts until the new servers can vote. */
 #include "run.h"
 
 #include "../../lib/text/restart_advice.h"
@@ -25,9 +25,9 @@
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-/* Links are followed: a ConfigMap changes behind one. Only a regular file counts: reading a pipe
- * may block, and works only once. The call is synchronous, since libuv ends the process if it
- * cannot start a worker thread. */
+/* Symbolic links are followed, because a Kubernetes ConfigMap is updated through one. Anything but
+ * a regular file yields zeros, because reading a pipe may block and works only once. The call is
+ * synchronous, since libuv aborts if it cannot start a worker thread. */
 static uv_stat_t look(const char *path)
 {
 	uv_fs_t request;
@@ -57,14 +57,15 @@ static const char *name_of(const struct reload *reload)
 	return reload->args->operands[0];
 }
 
-/* Said with --quiet and --json, too: the command will lose its lock when the old nodes go. */
+/* This is printed even with --quiet and --json, because the command will lose its lock when the old
+ * nodes are removed. */
 static void refuse(const struct reload *reload, const char *why)
 {
 	progress_hide(reload->progress);
 	out_alarm(name_of(reload), "goes on with the nodes that it has: %s", why);
 }
 
-/* On failure returns false, and @error says why. */
+/* On failure, returns false and sets @error. */
 static bool read_file(const struct reload *reload, struct rlk_node_list *nodes,
 		      struct redlock_error *error)
 {
@@ -101,7 +102,7 @@ static void on_changed(struct redlock_client *client, int status,
 		return;
 	}
 	progress_hide(reload->progress);
-	/* Whoever was told of the delay is told of its end, too. */
+	/* If the delay was reported, report its end in the same way. */
 	(reload->reported ? out_alarm : out_note)(
 		name_of(reload), "goes on with %zu node%s: %s has changed", report->node_count,
 		report->node_count == 1 ? "" : "s", reload->path);
@@ -123,7 +124,8 @@ static void report_if_late(struct reload *reload)
 		  reload->path);
 }
 
-/* Offer @nodes to the client. True: the client has accepted them, and reload->args owns them. */
+/* Offer @nodes to the client. Returns true if it accepts them, in which case reload->args owns
+ * them. */
 static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redlock_error *error)
 {
 	/* Without URLs the library reads the settings itself, and so gets the credentials files. */
@@ -178,7 +180,7 @@ static void read_again(struct reload *reload)
 	}
 }
 
-/* ---- The time -------------------------------------------------------------------------------- */
+/* ---- Polling --------------------------------------------------------------------------------- */
 
 static void on_timer(uv_timer_t *timer)
 {

@@ -131,7 +131,7 @@ struct redlock_group_status {
 	size_t total;
 	/* The number of witnesses that must name the same master. */
 	size_t quorum;
-	/* The largest number of witnesses that currently do. */
+	/* The largest number of witnesses that currently name the same master. */
 	size_t agree;
 	/* The number of elements in @witnesses. It differs from @total if the address of a witness
 	 * is unknown, or if the URL lists one that has left the group. */
@@ -140,10 +140,10 @@ struct redlock_group_status {
 	const struct redlock_witness_status *witnesses;
 	/* The number of witnesses that do not answer, apart from servers of another group. */
 	size_t missing;
-	/* The number of those that the group itself reports as down. The others may be healthy, and
-	 * must not be removed. */
+	/* The number of missing witnesses that the group itself reports as down. The others may be
+	 * healthy, and must not be removed. */
 	size_t down;
-	/* The IDs of up to eight of those that are down, separated by spaces. */
+	/* The IDs of up to eight witnesses that are down, separated by spaces. */
 	const char *down_ids;
 };
 

@@ -1,10 +1,10 @@
-/* call.c - hand calls to the thread of a client, and keep the client for as long.
+/* call.c - passes calls to a client's thread, and keeps the client alive until they complete.
  *
  *   any thread:  call on its stack --> list, wake the loop --> sleep until it is done
  *   its thread:  list --> run each --> callback of the library: done, wake the sleeper
  *
- * All of the library but the two questions that any thread may ask happens on
- * the client's thread, so there is one lock here and none elsewhere. */
+ * Apart from the two getters that any thread may call, the library runs only on the client's
+ * thread. One mutex, client->guard, is therefore enough. */
 #include "call.h"
 
 #include <stdlib.h>
@@ -34,7 +34,7 @@ struct redlock_client *rlk_blocking_client(struct redlock_blocking *client)
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-/* With the guard. */
+/* The caller must hold client->guard. */
 static void append(struct redlock_blocking *client, struct rlk_call *call)
 {
 	call->next = NULL;
@@ -63,7 +63,8 @@ struct rlk_call *rlk_calls_take(struct redlock_blocking *client)
 	return calls;
 }
 
-/* With the guard. Returns false if it was taken, or never put. */
+/* Remove @call from the list. Returns false if the client's thread has already taken it, or if it
+ * was never queued. The caller must hold client->guard. */
 static bool withdraw(struct redlock_blocking *client, struct rlk_call *call)
 {
 	if (call->batch != client->batch) {
@@ -78,8 +79,8 @@ static bool withdraw(struct redlock_blocking *client, struct rlk_call *call)
 	return true;
 }
 
-/* With the guard. The client stays until this thread is through with it, even if another one has
- * closed it meanwhile. */
+/* Queue @call and wait for it to complete. The caller must hold client->guard. This takes a
+ * reference, which the caller must drop, because another thread may close the client meanwhile. */
 static void wait_for(struct redlock_blocking *client, struct rlk_call *call)
 {
 	pthread_cond_t over;
@@ -109,14 +110,15 @@ int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)
 		return REDLOCK_EFORKED;
 	}
 	if (rlk_blocking_is_inside(client)) {
-		return REDLOCK_EBUSY; /* It would wait for itself. */
+		return REDLOCK_EBUSY; /* The client's thread would wait for itself. */
 	}
 	call->run = run;
 	call->on_done = NULL;
 	call->client = client;
 	call->done = false;
 	call->status = REDLOCK_ECLOSED;
-	/* A thread that ended here would leave the guard locked, and a call on no stack. */
+	/* If this thread were canceled here, it would leave client->guard locked, and the client's
+	 * thread with a pointer into its stack. */
 	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
 	pthread_mutex_lock(&client->guard);
 	waits = !client->over;
@@ -163,7 +165,7 @@ int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
 	int status;
 
 	if (rlk_blocking_is_forked(client)) {
-		return REDLOCK_EFORKED; /* Where its guard may be locked for ever. */
+		return REDLOCK_EFORKED; /* In a child, client->guard may stay locked forever. */
 	}
 	rlk_blocking_keep(client);
 	status = rlk_call_start(client, call, run, on_done);
@@ -189,7 +191,7 @@ int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void
 	status = client->closing ? REDLOCK_ECLOSED : make(data);
 	if (status == 0) {
 		client->users++;
-		append(client, enter); /* Ahead of the call that closes the client. */
+		append(client, enter); /* It precedes any call that closes the client. */
 	}
 	pthread_mutex_unlock(&client->guard);
 	pthread_setcancelstate(cancelling, NULL);
@@ -204,7 +206,8 @@ bool rlk_call_undo(struct redlock_blocking *client, void (*undo)(void *data), vo
 	pthread_mutex_lock(&client->guard);
 	undone = withdraw(client, enter);
 	if (undone) {
-		undo(data); /* The client is not closed meanwhile: that would be a later call. */
+		/* The client is still open, because closing it would be a later call. */
+		undo(data);
 	}
 	pthread_mutex_unlock(&client->guard);
 	if (undone) {
@@ -225,7 +228,7 @@ void rlk_call_done(struct rlk_call *call, int status)
 	pthread_mutex_lock(&client->guard);
 	call->status = status;
 	call->done = true;
-	pthread_cond_signal(call->over); /* @call may be gone after the unlock. */
+	pthread_cond_signal(call->over); /* @call may be freed after the unlock. */
 	pthread_mutex_unlock(&client->guard);
 }
 

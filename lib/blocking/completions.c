@@ -1,7 +1,7 @@
-/* completions.c - operations that are over, for a program that waits for many at once.
+/* completions.c - a queue of results, for a program that waits for many operations at once.
  *
- * The file is readable for as long as there is something to take: it is written to for the first
- * entry, and read when the last one is taken. */
+ * The file descriptor is readable as long as the queue is not empty. It is written to when the
+ * first entry is added, and read when the last one is taken. */
 #include "completions.h"
 
 #include <pthread.h>
@@ -35,14 +35,14 @@ struct lent_warnings {
 struct redlock_completions {
 	pthread_mutex_t guard;
 	struct rlk_completion *first, **last;
-	int files[2];	/* To read, and to write: one and the same with eventfd(). */
-	unsigned users; /* The program, and each operation under way. */
+	int files[2];	/* The read and write ends, which are the same with eventfd(). */
+	unsigned users; /* References from the program and from operations in progress. */
 	struct rlk_process process;
-	char *warnings; /* For the next result that is taken, or NULL. */
+	char *warnings; /* Warnings to deliver with the next result, or NULL. */
 	struct lent_warnings *lent;
 };
 
-/* ---- The file -------------------------------------------------------------------------------- */
+/* ---- The file descriptor --------------------------------------------------------------------- */
 
 static int open_files(int files[2])
 {
@@ -62,7 +62,7 @@ static void close_files(const int files[2])
 	}
 }
 
-/* It holds one write at most, and that fits in. */
+/* The write always fits, because the descriptor never holds more than one. */
 static void set_readable(const struct redlock_completions *completions, bool readable)
 {
 	uint64_t one = 1;
@@ -74,7 +74,8 @@ static void set_readable(const struct redlock_completions *completions, bool rea
 
 /* ---- Entries --------------------------------------------------------------------------------- */
 
-/* Reading and writing are points where a thread may be cancelled: not with the guard. */
+/* Lock the queue and disable thread cancellation, because read() and write() are cancellation
+ * points. Returns the previous cancellation state. */
 static int enter(struct redlock_completions *completions)
 {
 	int cancelling;
@@ -170,7 +171,7 @@ void rlk_completion_done(struct rlk_completion *entry, int status)
 		free_entry(entry);
 		return;
 	}
-	/* An error without a text of its own gets that of its status. */
+	/* If the operation has written no message, use the default one for its status. */
 	if (entry->over.error.status != status || entry->over.error.text[0] == '\0') {
 		rlk_error_of_status(&entry->over.error, status);
 	}
@@ -188,12 +189,12 @@ void rlk_completion_done(struct rlk_completion *entry, int status)
 void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *call)
 {
 	struct redlock_blocking *client = call->client;
-	int status = call->status; /* The call goes with the entry. */
+	int status = call->status; /* The call is freed together with the entry. */
 
 	if (client->warnings != NULL) {
 		rlk_completion_pass_warnings(entry, client);
 	}
-	/* The program may close it as soon as it has the answer. */
+	/* The program may close the client as soon as it has the result. */
 	rlk_blocking_announce_drop(client);
 	rlk_completion_done(entry, status);
 	rlk_blocking_drop_announced(client);
@@ -201,7 +202,8 @@ void rlk_completion_done_kept(struct rlk_completion *entry, struct rlk_call *cal
 
 /* ---- Warnings -------------------------------------------------------------------------------- */
 
-/* Append @more to *@lines, which may be NULL. Without room, nothing changes. */
+/* Append @more to *@lines, which may be NULL. Does nothing if the size limit would be exceeded, or
+ * if out of memory. */
 static void add_lines(char **lines, const char *more)
 {
 	size_t used = *lines != NULL ? strlen(*lines) + 1 : 0, size = strlen(more) + 1;
@@ -228,7 +230,7 @@ void rlk_completion_pass_warnings(const struct rlk_completion *entry,
 	int cancelling;
 
 	if (entry->completions == NULL) {
-		return; /* They wait for an operation whose end is reported. */
+		return; /* Keep the warnings for an operation whose result is delivered. */
 	}
 	cancelling = enter(entry->completions);
 	add_lines(&entry->completions->warnings, client->warnings);
@@ -237,7 +239,8 @@ void rlk_completion_pass_warnings(const struct rlk_completion *entry,
 	client->warnings = NULL;
 }
 
-/* With the guard. If there is no memory, the warnings wait for the next result. */
+/* The caller must hold completions->guard. If out of memory, the warnings are kept for the next
+ * result. */
 static const char *take_warnings(struct redlock_completions *completions)
 {
 	struct lent_warnings **at = &completions->lent;
@@ -258,7 +261,7 @@ static const char *take_warnings(struct redlock_completions *completions)
 	return (*at)->lines;
 }
 
-/* ---- The program's --------------------------------------------------------------------------- */
+/* ---- The public functions -------------------------------------------------------------------- */
 
 int redlock_completions_new(struct redlock_completions **out)
 {
@@ -343,7 +346,8 @@ void redlock_completions_free(struct redlock_completions *completions)
 		return;
 	}
 	if (rlk_is_forked(&completions->process)) {
-		close_files(completions->files); /* The guard may be locked here for ever. */
+		/* In a child, completions->guard may stay locked forever. */
+		close_files(completions->files);
 		return;
 	}
 	drop(completions);

@@ -65,7 +65,7 @@ int redlock_blocking_drain(struct redlock_blocking *client, uint64_t wait_ms)
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started {
-	struct rlk_completion entry; /* First. */
+	struct rlk_completion entry; /* Must be the first member. */
 	struct draining wait;
 };
 

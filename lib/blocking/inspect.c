@@ -15,7 +15,7 @@ struct question {
 	struct redlock_inspection *copy;
 };
 
-/* Where bytes are put, one behind the other; while @at is NULL, they are only counted. */
+/* A block that is filled sequentially. While @at is NULL, the bytes are only counted. */
 struct box {
 	char *at;
 	size_t used;
@@ -79,7 +79,7 @@ _Static_assert(sizeof(struct redlock_inspection) - offsetof(struct redlock_inspe
 		       sizeof(uint64_t),
 	       "an inspection has a new member: if it is a pointer, copy what it points to");
 
-/* The inspection itself comes first in the box, so that free() releases everything. */
+/* The inspection itself comes first in the arena, so that free() releases everything. */
 static struct redlock_inspection *keep_inspection(struct box *box, struct redlock_inspection all)
 {
 	struct redlock_inspection *copy = keep(box, &all, sizeof all);

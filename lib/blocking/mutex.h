@@ -50,7 +50,7 @@ enum rlk_token_state {
 enum rlk_mutex_state {
 	RLK_MUTEX_IN_USE,    /* The only state in which the program may use it. */
 	RLK_MUTEX_FREEING,   /* Operations that were started earlier still run. */
-	RLK_MUTEX_DETACHING, /* The same, but a lease will not be released. */
+	RLK_MUTEX_DETACHING, /* Like FREEING, but a lease will not be released. */
 	RLK_MUTEX_DETACHED,  /* The client keeps it until the lease expires or is lost. */
 	RLK_MUTEX_FREED	     /* The lock is freed. The last reference deallocates the mutex. */
 };
@@ -59,10 +59,11 @@ struct redlock_mutex {
 	struct redlock_blocking *client;
 	struct redlock_lock *lock; /* NULL in the shared handle of per_thread. */
 	_Atomic int state;	   /* enum rlk_mutex_state */
-	_Atomic unsigned refs;	   /* The program, started operations and a thread's list. */
+	_Atomic unsigned refs;	   /* Held by the program, operations and a thread's list. */
 	_Atomic unsigned releases; /* The number of started operations that unlock it. */
 
-	/* The first and the last call to the client's thread, if the caller does not wait. */
+	/* The calls that register and free the mutex, if the calling thread does not wait for
+	 * them. */
 	struct rlk_call register_call, free_call;
 	bool registered; /* The client knows the lock. Only the client's thread may read this. */
 
@@ -87,17 +88,17 @@ struct redlock_mutex {
 
 	/* See mutex_postpone.c. */
 	bool releasing;		       /* A release is in progress. */
-	struct rlk_call *postponed;    /* Oldest first. */
+	struct rlk_call *postponed;    /* The postponed operations, oldest first. */
 	_Atomic unsigned adoption;     /* Odd while an adoption has not been reported. */
-	_Atomic bool revoked_by_close; /* It was revoked because the client is closing. */
+	_Atomic bool revoked_by_close; /* Closing the client has revoked the adoption. */
 
 	/* See mutex_per_thread.c and mutex_thread_exit.c. */
-	struct redlock_mutex *handle;	      /* What the program has: this or the shared handle. */
-	struct rlk_pattern *pattern;	      /* Set only in the shared handle. */
+	struct redlock_mutex *handle; /* The program's pointer: this or the shared handle. */
+	struct rlk_pattern *pattern;  /* Set only in the shared handle. */
 	_Atomic(struct redlock_mutex *) next; /* The list of mutexes behind the shared handle. */
-	_Atomic uintptr_t thread;	      /* The thread that has claimed it, or 0. */
-	bool listed;			      /* It is in that thread's list. */
-	struct redlock_mutex *held_before;    /* The next one in that list. */
+	_Atomic uintptr_t thread;	      /* The thread that has claimed this mutex, or 0. */
+	bool listed;			      /* This mutex is in that thread's list. */
+	struct redlock_mutex *held_before;    /* The next mutex in that list. */
 	struct rlk_call abandon_call;
 };
 
@@ -128,7 +129,7 @@ struct rlk_operation {
 	struct redlock_mutex *mutex;
 	uint64_t wait_ms;
 	struct redlock_error *error; /* May be NULL. */
-	bool cancellable;	     /* It locks or extends. */
+	bool cancellable;	     /* The operation locks or extends. */
 	bool adopts;		     /* It extends a lease that the mutex does not hold. */
 	unsigned adoption;	     /* The adoption that its success would report, or 0. */
 };
@@ -153,7 +154,7 @@ struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex);
 /* Set *@own to rlk_thread_mutex(), after claiming a mutex if this thread has none. */
 int rlk_thread_claim(struct redlock_mutex **own, struct redlock_mutex *mutex,
 		     struct redlock_error *error);
-/* This thread is done with @own, so another one may reuse it. */
+/* Give up this thread's claim on @own, so that another thread may reuse it. */
 void rlk_thread_unclaim(struct redlock_mutex *own);
 
 /* ---- mutex_new.c ----------------------------------------------------------------------------- */

@@ -23,7 +23,7 @@ struct new_request {
 	const struct redlock_resource *resources;
 	size_t count;
 	const struct redlock_lock_options *options;
-	bool attempted; /* If so, a failure already has its error message. */
+	bool attempted; /* If set, a failure already has its error message. */
 };
 
 static void run_create(struct rlk_call *call)
@@ -154,7 +154,8 @@ int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *m
 	int status;
 
 	options.error = error;
-	options.data = redlock_lock_data(atomic_load(&mutex->next)->lock); /* Same in all. */
+	/* All mutexes behind the handle have the same data. */
+	options.data = redlock_lock_data(atomic_load(&mutex->next)->lock);
 	status = new_one(out, mutex->client, &request, error);
 	if (status == 0) {
 		(*out)->handle = mutex->handle;
@@ -162,8 +163,8 @@ int rlk_mutex_new_like(struct redlock_mutex **out, const struct redlock_mutex *m
 	return status;
 }
 
-/* @first: the mutex of the first thread. It is created at once, so that invalid arguments are
- * reported here. */
+/* @first is the mutex of the first thread. It is created immediately, so that redlock_mutex_new()
+ * reports invalid arguments. */
 static int new_shared_handle(struct redlock_mutex **out, struct redlock_mutex *first,
 			     const struct new_request *request)
 {

@@ -1,11 +1,11 @@
 /* mutex_per_thread.c - the option per_thread: each thread has its own mutex behind the handle.
  *
- * So threads wait for each other in the client's queue, and each has a lease of its own: a thread
- * whose lease has ended cannot release that of the next one.
+ * Threads therefore wait for each other in the client's queue, and each has its own lease. A thread
+ * whose lease has expired cannot release the lease of the next thread.
  *
- * When a thread has released its mutex, another thread may reuse it. Until the handle is freed the
- * list only grows, at its head. So it needs no lock, and callbacks may ask whether the mutex is
- * held. */
+ * When a thread has released its mutex, another thread may reuse it. Until the handle is freed, the
+ * list of mutexes only grows at its head. The list therefore needs no lock, and callbacks may check
+ * whether the mutex is held. */
 #include "mutex.h"
 
 struct redlock_mutex *rlk_thread_mutex(const struct redlock_mutex *mutex)

@@ -1,8 +1,9 @@
 /* mutex_thread_exit.c - threads that exit without unlocking a mutex with the option per_thread.
  *
- * Nothing would ever release the lock then: its lease would be renewed for as long as the program
- * runs. So renewal stops, and the lease expires. Each thread keeps the list of such mutexes that it
- * has locked under a pthread key, whose destructor runs when the thread exits. */
+ * Such a lock would never be released, and its lease would be renewed for as long as the program
+ * runs. This file therefore stops the renewal, so that the lease expires. Each thread keeps a list
+ * of the mutexes that it has locked under a pthread key, whose destructor runs when the thread
+ * exits. */
 #include <pthread.h>
 
 #include "../client/lock_handle.h"
@@ -10,7 +11,8 @@
 #include "call.h"
 #include "mutex.h"
 
-#define ENDED ((uintptr_t)1) /* Its thread has ended: no other thread may use it. */
+/* Replaces the ID of a thread that has exited, so that no other thread can claim its mutex. */
+#define ENDED ((uintptr_t)1)
 
 static void run_abandon(struct rlk_call *call)
 {
@@ -46,10 +48,10 @@ static void on_thread_end(void *last)
 	}
 }
 
-/* One key for all clients, never deleted: a process has few keys. */
+/* All clients share one key, because a process has only a few. It is never deleted. */
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static pthread_key_t key;
-static bool has_key; /* The process had one left. */
+static bool has_key; /* False if the key could not be created. */
 
 static void make_key(void)
 {

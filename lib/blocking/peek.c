@@ -14,7 +14,7 @@ struct question {
 	size_t resource_len;
 	struct redlock_holder *holder;
 	struct redlock_error *error; /* May be NULL. */
-	bool names_lock;	     /* In the text of the error. */
+	bool names_lock;	     /* Include the lock's name in the error message. */
 };
 
 static void on_answer(struct redlock_client *client, int status,
@@ -75,7 +75,7 @@ int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started {
-	struct rlk_completion entry; /* First. */
+	struct rlk_completion entry; /* Must be the first member. */
 	struct question question;
 	char resource[];
 };

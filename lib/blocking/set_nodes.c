@@ -15,8 +15,7 @@
 #include "call.h"
 #include "completions.h"
 
-/* The new nodes are ready, and the callback is due: look again after this time if it does not
- * come. */
+/* If the wait times out when the change is about to complete, check again after this time. */
 #define LOOK_AGAIN_US 20000
 
 struct change {
@@ -24,10 +23,10 @@ struct change {
 	struct rlk_timer timer;
 	const char *const *urls;
 	size_t url_count;
-	struct redlock_settings *settings; /* In place of the URLs, or NULL. */
-	int unread;			   /* Why there are none. */
+	struct redlock_settings *settings; /* Used instead of the URLs, unless NULL. */
+	int unread;			   /* The error from reading the settings, or 0. */
 	uint64_t wait_ms;
-	struct redlock_error *error; /* Or NULL. */
+	struct redlock_error *error; /* May be NULL. */
 };
 
 /* ---- On the client's thread ------------------------------------------------------------------ */
@@ -88,7 +87,7 @@ static void finish(struct change *change, int status)
 {
 	struct redlock_error *error = change->error;
 
-	if (error != NULL && error->status != status) { /* It has no words of its own. */
+	if (error != NULL && error->status != status) { /* No message was written. */
 		rlk_error(error, status, "%s", rlk_call_strerror(status));
 	}
 	redlock_settings_free(change->settings);
@@ -116,10 +115,10 @@ int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *cons
 /* ---- Without waiting ------------------------------------------------------------------------- */
 
 struct started {
-	struct rlk_completion entry; /* First. */
+	struct rlk_completion entry; /* Must be the first member. */
 	struct change change;
-	size_t size;	    /* Of the URLs and their texts, which may have passwords. */
-	const char *urls[]; /* Their texts follow. */
+	size_t size;	    /* The size of the array and its strings, for wiping passwords. */
+	const char *urls[]; /* The strings are stored after the array. */
 };
 
 static struct started *copy_urls(const char *const *urls, size_t url_count)

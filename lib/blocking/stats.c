@@ -1,8 +1,8 @@
-/* stats.c - the statistics of a blocking client, read on its thread for any other. */
+/* stats.c - lets any thread get the statistics of a blocking client from the client's thread. */
 #include "../core/list.h"
 #include "call.h"
 
-/* What is wanted, and where to; on the stack of the thread that waits. */
+/* The arguments and results of a call, on the stack of the waiting thread. */
 struct question {
 	struct rlk_call call;
 	struct redlock_stats *stats;

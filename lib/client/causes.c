@@ -1,4 +1,4 @@
-/* causes.c - groups the nodes of a message by cause, and fits them into the room that is left. */
+/* causes.c - groups the nodes of a message by cause, and fits them into the remaining space. */
 #include "causes.h"
 
 #include <string.h>
@@ -98,7 +98,7 @@ const char *rlk_causes_choose_step(struct rlk_causes *causes)
 
 /* ---- The text -------------------------------------------------------------------------------- */
 
-/* Names up to @addresses_max nodes. Returns false if the text was cut. */
+/* Names up to @addresses_max nodes. Returns false if the text was truncated. */
 static bool write_cause(const struct rlk_causes *causes, const struct rlk_cause *cause,
 			unsigned addresses_max, char *text, size_t size)
 {
@@ -125,7 +125,7 @@ static bool write_cause(const struct rlk_causes *causes, const struct rlk_cause 
 	return fits && (!has_error || rlk_append(text, size, ": %s", cause->error));
 }
 
-/* The causes before @first are only counted. Returns false if the text was cut. */
+/* The causes before @first are only counted. Returns false if the text was truncated. */
 static bool write_causes(const struct rlk_causes *causes, unsigned first, unsigned addresses_max,
 			 char *text, size_t size)
 {

@@ -9,11 +9,12 @@ struct rlk_cause {
 	enum redlock_vote vote;
 	enum redlock_node_error code;
 	const char *error;
-	int64_t remaining_ms; /* Of the first of them. */
-	uint32_t nodes;	      /* A bit for each of their positions in addresses. */
+	int64_t remaining_ms; /* As reported by the first of these nodes. */
+	uint32_t nodes;	      /* A bit mask of indexes into rlk_causes.addresses. */
 };
 
-/* Starts with all members zero. It refers to the strings of the nodes that are added. */
+/* Initialize this struct to zero. It points to the strings of the nodes that are added, without
+ * copying them. */
 struct rlk_causes {
 	unsigned count, node_count;
 	struct rlk_cause at[REDLOCK_NODES_MAX];

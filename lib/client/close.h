@@ -8,12 +8,12 @@
 
 struct rlk_ios;
 
-/* How far the client has got with closing. */
+/* The progress of closing a client. */
 struct rlk_closing {
 	bool requested;		/* redlock_client_close() was called. */
-	bool stopped;		/* Its connections and handles are being closed. */
+	bool stopped;		/* The connections and handles are being closed. */
 	bool gone;		/* They are closed, and the program was notified. */
-	bool disowned;		/* In a forked child, after rlk_client_disown(). */
+	bool disowned;		/* Set by rlk_client_disown() in a forked child. */
 	unsigned handles;	/* Open libuv handles of the client itself. */
 	struct rlk_timer grace; /* Limits the wait for pending releases. */
 	redlock_close_cb cb;
@@ -22,7 +22,7 @@ struct rlk_closing {
 
 /* Free the client and all that it owns. None of its handles may be open. */
 void rlk_client_destroy(struct redlock_client *client);
-/* Free the client if it is closed and its last lock is gone. */
+/* Free the client if it is closed and its last lock has been freed. */
 void rlk_client_gone(struct redlock_client *client);
 /* Close the connections and handles of a closing client, unless a callback is owed or a release is
  * pending. */

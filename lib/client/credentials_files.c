@@ -1,7 +1,7 @@
 /* credentials_files.c - options.credentials_file: assign the files to the nodes, and check them.
  *
- * They are checked when the client is made, and when it takes over the files of other nodes, so
- * that a wrong name is reported as a mistake. If a file is missing later, only that log-in fails.
+ * The files are checked when the client is created, and when a change of nodes brings new files, so
+ * that a wrong path is reported immediately. If a file is missing later, only that login fails.
  *
  * All names are kept in one block, and each link points into it. redis/credentials.c reads the
  * files. */
@@ -109,7 +109,7 @@ static int split(char *names, const struct rlk_parsed_nodes *given, const char *
 	return status;
 }
 
-/* The room for the names that the links have now. */
+/* Returns the number of bytes needed for the paths that the links currently use. */
 static size_t present_size(const struct redlock_client *client)
 {
 	size_t i, size = 0;
@@ -123,7 +123,7 @@ static size_t present_size(const struct redlock_client *client)
 }
 
 /* Give the nodes in @given the files in @names. Other nodes keep theirs, since they may still be in
- * use. @places: NULL for a new client. After an error, nothing has changed. */
+ * use. @places is NULL for a new client. On failure, nothing changes. */
 static int assign(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		  const unsigned *places, const char *names, struct redlock_error *error)
 {
@@ -162,7 +162,7 @@ int rlk_credentials_files_open(struct redlock_client *client, const struct rlk_p
 {
 	const char *names = client->options.credentials_file;
 
-	client->options.credentials_file = NULL; /* The caller's. */
+	client->options.credentials_file = NULL; /* The string belongs to the caller. */
 	if (names == NULL || client->options.credentials != NULL) {
 		return 0;
 	}
@@ -171,9 +171,10 @@ int rlk_credentials_files_open(struct redlock_client *client, const struct rlk_p
 
 /* ---- When the nodes change ------------------------------------------------------------------- */
 
-/* An option of the program overrides the settings. The client cannot be asked where its files came
- * from, since programs such as the redlock command read the settings themselves. However, every
- * change keeps a node, so the settings still name one of the files that were taken from them. */
+/* Returns true if the client takes its credentials files from the settings, rather than from an
+ * option of the program, which overrides them. The client does not know where its files came from,
+ * because programs such as the redlock command read the settings themselves. However, every change
+ * keeps a node, so if the files came from the settings, @names still includes one of them. */
 static bool follows_settings(const struct redlock_client *client, const char *names)
 {
 	const char *file;

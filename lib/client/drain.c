@@ -33,11 +33,11 @@ bool rlk_drain_check(struct redlock_client *client)
 	if (status == 0 && !rlk_cluster_is_drained(&client->cluster)) {
 		return false;
 	}
-	/* A callback that drains again must not keep the loop from turning. */
+	/* Detach the list, so that a callback that starts another drain cannot starve the loop. */
 	client->drains = NULL;
 	for (; drain != NULL; drain = next) {
 		next = drain->next;
-		/* The callback before may have forked. */
+		/* The previous callback may have forked. */
 		drain->over(client, drain,
 			    rlk_is_forked(&client->process) ? REDLOCK_EFORKED : status);
 	}
@@ -54,7 +54,7 @@ const char *rlk_drain_strerror(const struct redlock_client *client, int status)
 
 /* A call of redlock_client_drain(). */
 struct drain {
-	struct rlk_drain drain; /* First. */
+	struct rlk_drain drain; /* Must be the first member. */
 	redlock_close_cb cb;
 	void *data;
 };

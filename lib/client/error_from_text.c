@@ -1,7 +1,8 @@
 /* error_from_text.c - redlock_next_step(): finds the code of a node's error from its text.
  *
- * Programs may pass a copy of the text, or a report of their own making. This is the only place
- * that reads the library's own messages, and errors that the library reports never come here. */
+ * Programs may pass a copy of the text, or a report that they have built themselves. This is the
+ * only place that reads the library's own messages, and errors that the library reports never come
+ * here. */
 #include "error_from_text.h"
 
 #include <string.h>
@@ -11,13 +12,13 @@
 #include "../text/next_step.h"
 
 struct pattern {
-	const char *part; /* NULL ends a table. */
+	const char *part; /* NULL terminates a table. */
 	enum redlock_node_error code;
 };
 
-/* The first match counts, so special phrases come before general ones. */
+/* The first match wins, so specific phrases come before general ones. */
 static const struct pattern ours[] = {
-	/* The name of a lock, or a key format, may have any words in it. */
+	/* This message may quote a lock name or key format that contains another phrase. */
 	{RLK_PHRASE_IN_USE, REDLOCK_NODE_ERROR_OTHER},
 	{RLK_PHRASE_ANNOUNCED, REDLOCK_NODE_ERROR_ANNOUNCED},
 	{RLK_PHRASE_OTHER_GROUP, REDLOCK_NODE_ERROR_OTHER_GROUP},
@@ -62,8 +63,8 @@ static const struct pattern ours[] = {
 	{NULL, REDLOCK_NODE_ERROR_OTHER},
 };
 
-/* These come after a server's reply, which may quote an error of the server's own system. Go and
- * Node.js begin them with a small letter. */
+/* Errors of the operating system. They are tried after server replies, which may quote an error of
+ * the server's own system. Go and Node.js begin these messages with a lowercase letter. */
 static const struct pattern of_system[] = {
 	{"Connection refused", REDLOCK_NODE_ERROR_REFUSED},
 	{"connection refused", REDLOCK_NODE_ERROR_REFUSED},

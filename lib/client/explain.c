@@ -1,9 +1,9 @@
-/* explain.c - words the outcome of an operation, for all languages and the redlock command:
+/* explain.c - formats the outcome of an operation, for all languages and the redlock command:
  *
  *     lock 'job': too few nodes can vote (2 of 3 needed); a:6379, b:6379: OOM ... Next: ...
  *     '-- lock --''----------- what happened -----------''-- nodes, by cause ---''- one step -'
  *
- * A message has a fixed size. The nodes get the room that the other parts leave, so the next step
+ * A message has a fixed size. The nodes get the space that the other parts leave, so the next step
  * is never cut off. */
 #include "explain.h"
 
@@ -27,9 +27,9 @@
 
 /* ---- The lock -------------------------------------------------------------------------------- */
 
-#define SHOWN_MAX 100 /* Bytes of a name. */
+#define SHOWN_MAX 100 /* The maximum number of bytes shown of a lock's name. */
 
-/* No character of UTF-8 is cut in two. */
+/* Returns how many bytes of the name to show, without splitting a UTF-8 character. */
 static size_t shown_len(const char *resource, size_t len)
 {
 	size_t shown = len < SHOWN_MAX ? len : SHOWN_MAX;
@@ -40,7 +40,8 @@ static size_t shown_len(const char *resource, size_t len)
 	return shown;
 }
 
-/* A name may have any bytes: control characters are not for a terminal or a log. */
+/* A name may contain any bytes. Control characters are replaced, because they are unsafe in a
+ * terminal or a log. */
 static void name(struct redlock_error *error, const char *resource, size_t len)
 {
 	size_t shown = shown_len(resource, len), i = 0, control;
@@ -54,7 +55,7 @@ static void name(struct redlock_error *error, const char *resource, size_t len)
 	strcpy(at, shown < len ? "...': " : "': ");
 }
 
-/* ---- The facts ------------------------------------------------------------------------------- */
+/* ---- Interpreting the report ----------------------------------------------------------------- */
 
 /* A report that an older program has built itself is shorter than ours, and has no nodes. */
 static bool has_nodes(const struct redlock_report *report)
@@ -62,7 +63,7 @@ static bool has_nodes(const struct redlock_report *report)
 	return report != NULL && report->node_count > 0;
 }
 
-/* The client that has made @report, or NULL.
+/* Returns the client that created @report, or NULL.
  *
  * A program may pass a report that it has built or copied itself, and if it was compiled before
  * error_codes existed, its struct ends before that member. So the library's reports are recognized
@@ -88,8 +89,9 @@ static enum redlock_node_error code_of(const struct redlock_report *report, size
 			      : rlk_error_code_from_text(report->nodes[node].error);
 }
 
-/* Has an acquire met keys without a TTL, on so many nodes that waiting cannot help? The packages
- * cancel a wait when the program's own deadline passes. */
+/* Returns true if an acquire has found keys without a TTL on so many nodes that waiting cannot
+ * help. REDLOCK_ECANCELED counts too, because the packages cancel a wait when the program's own
+ * deadline passes. */
 static bool never_expires(const struct redlock_client *client, int status,
 			  const struct redlock_report *report)
 {
@@ -99,7 +101,8 @@ static bool never_expires(const struct redlock_client *client, int status,
 	       !rlk_lists_agree(&client->cluster.lists, ~client->report.no_expiry);
 }
 
-/* RLK_RISK_NONE unless the outcome is that a lease is at risk or over. */
+/* Returns why the lease is at risk, has expired or was lost, or RLK_RISK_NONE for any other
+ * outcome. */
 static enum rlk_risk risk_of(int status, const struct redlock_report *report)
 {
 	const struct redlock_client *client = client_of(report);
@@ -120,7 +123,8 @@ static enum rlk_risk risk_of(int status, const struct redlock_report *report)
 static const struct {
 	const char *because;
 	const char *step;
-	bool involves_nodes; /* Otherwise their answers belong to an earlier, successful round. */
+	/* If false, the nodes' answers are from an earlier, successful round. */
+	bool involves_nodes;
 } risks[] = {
 	[RLK_RISK_NONE] = {NULL, NULL, true},
 	[RLK_RISK_DELETED] = {NULL,
@@ -143,8 +147,9 @@ static const struct {
 
 /* ---- What happened --------------------------------------------------------------------------- */
 
-/* With two lists, many nodes may agree, and yet too few of one list. With early votes, the failure
- * of a minority is enough. A count would mislead while nodes are up but do not vote yet. */
+/* Append how many nodes are needed, which is not always obvious: with two lists, many nodes may
+ * agree and yet too few of one list, and with early votes, a failed minority prevents a quorum. A
+ * count would mislead while nodes are up but do not vote yet. */
 static void add_quorum(struct redlock_error *error, const struct redlock_report *report)
 {
 	const struct redlock_list *lists = report->lists;
@@ -218,8 +223,8 @@ static void find_causes(struct rlk_causes *causes, const struct redlock_report *
 	}
 }
 
-/* A wait or a lease can expire in the middle of a round. If the votes so far leave room for a
- * quorum, then the nodes that have yet to answer are the reason. */
+/* A wait or a lease can expire in the middle of a round. If the votes so far still allow a quorum,
+ * then the nodes that have yet to answer are the reason. */
 static void find_pending(struct rlk_causes *causes, struct redlock_client *client,
 			 const struct redlock_report *report)
 {
@@ -247,7 +252,7 @@ static void find_pending(struct rlk_causes *causes, struct redlock_client *clien
 	}
 }
 
-/* Returns whether the TTL is the reason. */
+/* If an answer took too long for the TTL, append that fact and return true. */
 static bool add_slow_answer(struct redlock_error *error, const struct redlock_client *client,
 			    const struct redlock_report *report)
 {

@@ -8,10 +8,10 @@
  * it is unknown. Returns @status. */
 int rlk_explain(struct redlock_error *error, const struct redlock_client *client,
 		const char *resource, size_t len, int status, const struct redlock_report *report);
-/* The same, with @text in place of what a report would show. */
+/* Like rlk_explain(), but with @text instead of the details from a report. */
 void rlk_explain_as(struct redlock_error *error, const char *resource, size_t len, int status,
 		    const char *text);
-/* Append the nodes and the next step to a text that says what happened. Both may be NULL. */
+/* Append the nodes and the next step to the message in @error. @error and @report may be NULL. */
 void rlk_explain_nodes(struct redlock_error *error, const struct redlock_report *report);
 
 #endif

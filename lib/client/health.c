@@ -1,13 +1,14 @@
-/* health.c - can enough nodes vote?
+/* health.c - tracks whether enough nodes can vote.
  *
- * The program is told when that changes, if it asks for it by on_quorum; and a lock with the option
- * quorum_wait_ms waits no longer than that while too few can. A client without either looks at
- * nothing here.
+ * A program that sets on_quorum is notified of each change. A lock with the option quorum_wait_ms
+ * gives up when too few nodes could vote for that long. A client that uses neither option skips
+ * these checks.
  *
  *   UNKNOWN ---> ENOUGH <---> TOO_FEW
  *      `--------------------------^
  *
- * Between the two lies what is not decided yet: a node that is connecting may vote soon. */
+ * The state does not change while it depends on nodes that are still connecting, because they may
+ * vote soon. */
 #include "health.h"
 
 #include "../core/early_votes.h"
@@ -17,7 +18,7 @@
 #include "ports.h"
 #include "report.h"
 
-/* An attempt is under way, which may find out that things are better now: look again. */
+/* How soon to check a lock again whose first attempt is still in progress. */
 #define LOOK_AGAIN_US 20000
 
 /* ---- Locks that wait ------------------------------------------------------------------------- */
@@ -27,13 +28,14 @@ static bool is_waiting(const struct rlk_lock *core)
 	return rlk_lock_wants(core) && core->acquiring.deadline_us != 0;
 }
 
-/* Its first attempt is always finished: the nodes may be better than this client knows. */
+/* The first attempt is always allowed to finish, because the nodes may have recovered without this
+ * client noticing. */
 static bool has_just_begun(const struct rlk_lock *core)
 {
 	return core->state == RLK_ACQUIRING && !core->acquiring.retries;
 }
 
-/* End the waits that have lasted too long. Returns when the next one will. */
+/* Fail the waits that have exceeded quorum_wait_ms. Returns the time of the next check. */
 static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 {
 	uint64_t next_us = RLK_NEVER, since_us, until_us;
@@ -62,7 +64,8 @@ static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 
 /* ---- The nodes ------------------------------------------------------------------------------- */
 
-/* Returns when a node will vote that does not yet. */
+/* Set the masks of the nodes that can vote, and of those that are connecting. Returns the time at
+ * which the next guarded node can vote, or RLK_NEVER. */
 static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us, uint32_t *voters,
 			    uint32_t *undecided)
 {
@@ -86,7 +89,7 @@ static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us
 	return next_us;
 }
 
-/* Returns whether the program was called back. */
+/* Returns true if on_quorum was called. */
 static bool change(struct redlock_client *client, enum rlk_quorum_state state, uint64_t now_us)
 {
 	struct redlock_report report;
@@ -134,7 +137,7 @@ bool rlk_health_check(struct redlock_client *client)
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* It only wakes the loop. */
+	(void)timer, (void)now_us; /* The timer only wakes the loop. */
 }
 
 void rlk_health_init(struct redlock_client *client)

@@ -17,8 +17,9 @@ struct rlk_health {
 };
 
 void rlk_health_init(struct redlock_client *client);
-/* Call in each turn while health.watched is set: reports a change of the state, and ends waits
- * that have exceeded quorum_wait_ms. Returns whether the program was called back. */
+/* Report a change of the state, and fail the waits that have exceeded quorum_wait_ms. Call this in
+ * each turn of the loop while health.watched is set. Returns true if a callback of the program was
+ * called. */
 bool rlk_health_check(struct redlock_client *client);
 /* Call when @lock begins to wait, so that its quorum_wait_ms is enforced. */
 void rlk_health_wait_begin(struct redlock_lock *lock);

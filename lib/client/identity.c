@@ -1,12 +1,12 @@
-/* identity.c - how a client is found again by what it leaves on the nodes.
+/* identity.c - writes and parses the connection names and token fields that identify a client.
  *
  * A name such as
  *
  *   libredlock/host=web1/pid=4711/user=bob/for=report.sh/id=ghijklmnop
  *
- * may have printable ASCII alone, without spaces; everything else is written as %XX. The option
- * client_name comes first and may hold anything, so of two parts with the same key the last one
- * counts. */
+ * may contain only printable ASCII without spaces, so everything else is percent-encoded. The
+ * option client_name comes first and may contain anything. If two parts have the same key, the last
+ * one therefore wins. */
 #include "identity.h"
 
 #include <stdio.h>
@@ -21,7 +21,7 @@
 
 #define ID "/id="
 #define ID_LEN (sizeof ID - 1)
-/* Room for all of the name but client_name. */
+/* An upper bound for the size of the name, excluding client_name. */
 #define PARTS_MAX                                                                                  \
 	(3 * (RLK_TOLD_HOST_MAX + RLK_TOLD_USER_MAX + RLK_TOLD_PURPOSE_MAX) + RLK_MARK_LEN + 64)
 #define RECENT_S 60
@@ -63,7 +63,7 @@ static void find_program(char program[RLK_TOLD_PURPOSE_MAX + 1])
 		 slash != NULL ? slash + 1 : path);
 }
 
-/* Returns where the part ends. */
+/* Write "/key=text" at @at, and return its end. */
 static char *add_part(char *at, const char *key, const char *text, size_t most)
 {
 	at += sprintf(at, "/%s=", key);
@@ -125,7 +125,7 @@ uint64_t rlk_asked_read(const char letters[RLK_ASKED_LEN], uint64_t now_s)
 		low = low << 4 | (uint64_t)(letters[i] - RLK_TOKEN_LETTERS[0]);
 	}
 	ago = (now_s - low) % span;
-	/* The clock there may be a little ahead of the one here. */
+	/* The other client's clock may be slightly ahead of ours. */
 	return ago > span - RECENT_S ? now_s : now_s - ago;
 }
 
@@ -143,7 +143,7 @@ static bool is_mark(const char *at)
 	return true;
 }
 
-/* A line has " name=" in front of the name and a space behind it; names have no spaces. */
+/* In each line, the name follows " name=" and ends at the next space. */
 const char *rlk_identity_next(const char **text, const char **mark)
 {
 	static const char before[] = " name=";
@@ -163,7 +163,7 @@ const char *rlk_identity_next(const char **text, const char **mark)
 	return NULL;
 }
 
-/* The part that ends at @end, and begins behind a '/'; NULL: there is none. */
+/* Returns the start of the part that ends at @end, just after its '/', or NULL if there is none. */
 static const char *part_before(const char *name, const char *end)
 {
 	while (end > name && end[-1] != '/') {
@@ -193,7 +193,7 @@ void rlk_identity_read(const char *name, const char *mark, struct rlk_identity *
 	const char *end = mark - ID_LEN, *part;
 
 	memset(identity, 0, sizeof *identity);
-	/* From the end on: the first of each kind counts. */
+	/* Parse backward, and keep the first value that is found for each key. */
 	while ((part = part_before(name, end)) != NULL) {
 		read_part(part, end, identity);
 		end = part - 1;

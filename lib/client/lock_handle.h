@@ -1,7 +1,7 @@
-/* lock_handle.h - struct redlock_lock: what the library keeps around the core's lock.
+/* lock_handle.h - struct redlock_lock, which wraps the core's lock.
  *
- * lock/ has its functions. It is declared here because reports, health checks and closing need its
- * members, too.
+ * Its functions are in lock/. The struct is declared here because reports, health checks and
+ * closing need its members too.
  *
  * The handle of a permit does not use its own core, because each of its slots is a lock. To get
  * from a program's handle to a core, call rlk_lock_current() in lock/handle.h. */
@@ -17,19 +17,19 @@
 
 struct redlock_lock {
 	struct redlock_client *client;
-	struct rlk_wait *wait;	       /* For on_waiting, or NULL. */
-	struct rlk_unless_held *taken; /* For unless_held, or NULL. */
-	uint64_t quorum_wait_ms;       /* 0: no limit of its own. */
-	struct redlock_mutex *mutex;   /* The mutex that it belongs to, or NULL. */
+	struct rlk_wait *wait;	       /* The state of on_waiting, or NULL. */
+	struct rlk_unless_held *taken; /* NULL without that option. */
+	uint64_t quorum_wait_ms;       /* 0 if only the overall wait time applies. */
+	struct redlock_mutex *mutex;   /* The mutex that owns this lock, or NULL. */
 	const char *resource;	       /* Stored after the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */
 	uint8_t cancelled;		 /* A bit for each cancelled operation. */
-	bool abandoned;			 /* Its thread has exited without unlocking it. */
+	bool abandoned;			 /* The holding thread has exited without unlocking. */
 	bool dropped;			 /* Freed in a forked child, whose loop has not run yet. */
-	bool is_permit;			 /* It is part of a struct rlk_permit. */
-	struct rlk_lock core;		 /* Last: it ends in an array. */
+	bool is_permit;			 /* This handle is embedded in a struct rlk_permit. */
+	struct rlk_lock core;		 /* Must be last, because it ends in a flexible array. */
 };
 
 static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
@@ -37,7 +37,8 @@ static inline struct redlock_lock *rlk_lock_of(struct rlk_lock *core)
 	return RLK_CONTAINER_OF(core, struct redlock_lock, core);
 }
 
-/* Holds the supplied owner token, or the generated one that the program has last read. */
+/* Returns the buffer with the supplied owner token, or with the generated token that the program
+ * has read last. */
 static inline char *rlk_token_buffer(const struct redlock_lock *lock)
 {
 	return (char *)(lock->core.votes + lock->core.cluster->room);
@@ -51,7 +52,7 @@ static inline void **rlk_data_of(struct redlock_lock *lock, enum rlk_event event
 						 : event];
 }
 
-/* The length of a name, which may be REDLOCK_TEXT. */
+/* Returns the length of a name. @len may be REDLOCK_TEXT. */
 static inline size_t rlk_name_len(const void *name, size_t len)
 {
 	return len == REDLOCK_TEXT && name != NULL ? strlen(name) : len;

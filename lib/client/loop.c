@@ -1,9 +1,9 @@
 /* loop.c - when a client needs its event loop, and which calls it refuses.
  *
- * The work itself is done in the turns of client.c. This file sets the timer so that the next turn
- * comes in time, and lets the loop end while a client that allows it is idle. It also refuses calls
- * that no turn could serve: after a fork, after the client was closed, and from another thread than
- * the loop's. */
+ * The work itself is done by client.c, in each turn of the loop. This file sets the timer so that
+ * the next turn comes in time, and lets the loop exit while an unreferenced client is idle. It also
+ * refuses calls that no turn could serve: after a fork, after the client was closed, and from a
+ * thread other than the loop's. */
 #include "loop.h"
 
 #include "../core/survey.h"
@@ -51,7 +51,8 @@ bool rlk_client_owes_callback(const struct redlock_client *client)
 	       has_survey(client);
 }
 
-/* Is a release under way? A node that hangs must not keep the program from exiting. */
+/* Returns true if a responsive node has an unanswered release. A node that hangs must not keep the
+ * program from exiting. */
 static bool has_release(const struct redlock_client *client)
 {
 	const struct rlk_node *node = client->nodes;
@@ -135,13 +136,13 @@ void rlk_client_set_timer(struct redlock_client *client, bool at_once)
 		return;
 	}
 	left_us = rlk_until(next_us, rlk_clock_us());
-	uv_update_time(client->loop); /* The timer counts from the loop's idea of now. */
+	uv_update_time(client->loop); /* The timer counts from the loop's cached time. */
 	uv_timer_start(&client->loop_state.timer, on_timer, left_us / 1000 + (left_us % 1000 != 0),
 		       0);
 }
 
-/* What is asked for is sent when the loop runs. If the loop is embedded in another one, it may have
- * run already, and be asked next how long the outer loop may sleep. */
+/* Requests are sent when the loop runs. A loop that is embedded in another one may already have run
+ * in this iteration, so its timeout must keep the outer loop from sleeping. */
 void rlk_client_wake(struct redlock_client *client)
 {
 	if (client->loop_state.lets_loop_end && !client->closing.stopped) {

@@ -15,7 +15,7 @@ struct rlk_loop_state {
 	bool turning;	       /* Callbacks are running; the timer is set after them. */
 	bool lets_loop_end;    /* An idle client does not keep the loop alive. */
 	_Atomic bool sleeping; /* The loop is waiting for events. */
-	uv_thread_t thread;    /* The thread that it waits on. */
+	uv_thread_t thread;    /* The thread on which the loop is waiting. */
 };
 
 /* Returns REDLOCK_EFORKED, REDLOCK_ECLOSED or REDLOCK_ETHREAD if the caller cannot start an
@@ -25,14 +25,15 @@ int rlk_client_refusal(const struct redlock_client *client);
 int rlk_resource_refusal(const struct redlock_client *client, const void *resource,
 			 size_t resource_len);
 /* Returns true if an event of a lock, a warning, or the result of an operation on the client has
- * yet to reach the program. Until it has, the client neither closes nor lets the loop end. */
+ * yet to reach the program. Until it has, the client neither closes nor lets the loop exit. */
 bool rlk_client_owes_callback(const struct redlock_client *client);
 /* After redlock_client_unref(): keep the loop alive only if @busy is true or the client has work
  * to do. */
 void rlk_client_keep_loop(struct redlock_client *client, bool busy);
 /* Set the timer for the next deadline, or ask for another turn @at_once. */
 void rlk_client_set_timer(struct redlock_client *client, bool at_once);
-/* The program has started an operation: have the loop run once more before it sleeps. */
+/* Make the loop run once more before it sleeps. Call this when the program has started an
+ * operation. */
 void rlk_client_wake(struct redlock_client *client);
 
 #endif

@@ -1,9 +1,10 @@
-/* nodes.c - the nodes of a client: from the URLs of a program to lists, and back to reports.
+/* nodes.c - parses a program's URLs into lists of nodes, and maps the nodes to reports.
  *
- * A program gives an array of URLs; the element "|" ends the old list, and begins the new one. A
- * server that is in both is one node, and a URL with voters=3 is three. While a client runs, nodes
- * come and go (core/node_change.c). So a node keeps its index for as long as it is there, and
- * reports name those that are in a list, in the order of the lists. */
+ * A program passes an array of URLs, in which the element "|" separates the old list from the new
+ * one. A server that is in both lists is one node, and a URL with voters=3 is three. Nodes can be
+ * added and removed while a client runs (see core/node_change.c). A node keeps its index for as
+ * long as it exists, whereas reports show only the nodes that are in a list, in the order of the
+ * lists. */
 #include "nodes.h"
 
 #include <string.h>
@@ -18,9 +19,9 @@
 #include "client.h"
 #include "memory.h"
 
-/* ---- What a program gives -------------------------------------------------------------------- */
+/* ---- Parsing the URLs ------------------------------------------------------------------------ */
 
-/* The index of @url, or given->count if it is not there. */
+/* Returns the index of @url, or given->count if it is not found. */
 static unsigned find(const struct rlk_parsed_nodes *given, const struct rlk_url *url)
 {
 	unsigned i = 0;
@@ -31,8 +32,8 @@ static unsigned find(const struct rlk_parsed_nodes *given, const struct rlk_url 
 	return i;
 }
 
-/* The server is at @index already. That is an error, unless this is the same URL in the other
- * list. */
+/* The server of @url is already listed at @index. That is an error, unless it has the same URL and
+ * is in the other list. */
 static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, unsigned index,
 			const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {
@@ -59,8 +60,8 @@ static bool is_member(const struct rlk_url *server, const struct rlk_url *group)
 	       rlk_url_lists_host(group, server->host, server->port);
 }
 
-/* Checks @url against the earlier URLs of its list. This finds what the text shows;
- * core/group/overlap.c finds the rest once the servers have answered. */
+/* Checks @url against the earlier URLs of its list. This finds the overlaps that are visible in the
+ * URLs; core/group/overlap.c finds the rest once the servers have answered. */
 static int check_neighbors(const struct rlk_parsed_nodes *given, unsigned list,
 			   const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {
@@ -135,7 +136,7 @@ static int parse(struct rlk_url *url, const char *text, const char *key_format, 
 	return 0;
 }
 
-/* @number: of the URL; the "|" does not count. */
+/* @number is the position of the URL, starting at 1 and not counting the "|". */
 static int add_url(struct rlk_parsed_nodes *given, unsigned list, const char *text, unsigned number,
 		   struct redlock_error *error)
 {
@@ -156,7 +157,8 @@ static int add_url(struct rlk_parsed_nodes *given, unsigned list, const char *te
 	return status;
 }
 
-/* Programs split lists at commas, and the first piece of a group's URL may be valid by itself. */
+/* Returns true if @next looks like the rest of the group URL @url. Programs split lists at commas,
+ * and the first piece of such a URL may be valid by itself. */
 static bool is_torn(const char *url, const char *next)
 {
 	return url != NULL && next != NULL && rlk_group_scheme(url) > 0 &&
@@ -207,7 +209,7 @@ void rlk_parsed_nodes_free(struct redlock_client *client, struct rlk_parsed_node
 	}
 }
 
-/* ---- What a client has ----------------------------------------------------------------------- */
+/* ---- The nodes of a client ------------------------------------------------------------------- */
 
 void rlk_nodes_open(struct redlock_client *client, const struct rlk_parsed_nodes *given)
 {
@@ -267,7 +269,7 @@ static void report_lists(struct redlock_client *client, const struct rlk_lists *
 	memcpy(client->report.list_nodes, lists->nodes, sizeof client->report.list_nodes);
 }
 
-/* This is part of each cycle, and the lists rarely change. */
+/* This runs for every acquire and release, so it caches the lists, which rarely change. */
 const struct redlock_list *rlk_nodes_lists(struct redlock_client *client, uint32_t agree,
 					   uint32_t early, size_t *quorum)
 {

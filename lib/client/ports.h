@@ -8,15 +8,15 @@
 #include "identity.h"
 
 #define RLK_TOKENS_AHEAD 64
-/* Random bytes of an owner token: two letters each, behind its head. */
+/* The number of random bytes in an owner token. They follow its head, as two letters each. */
 #define RLK_TOKEN_RANDOM ((RLK_TOKEN_LEN - RLK_TOKEN_HEAD_LEN) / 2)
 
-/* What the owner tokens of a client are made from. */
+/* The state from which a client generates its owner tokens. */
 struct rlk_tokens {
 	char head[RLK_TOKEN_HEAD_LEN]; /* This client's mark, and the time. */
 	int64_t head_s;		       /* That time, in Unix seconds. */
 	unsigned char entropy[RLK_TOKENS_AHEAD * RLK_TOKEN_RANDOM];
-	size_t entropy_left; /* Bytes of it that are not used yet. */
+	size_t entropy_left; /* The number of unused bytes in entropy. */
 };
 
 /* The core's ports, without and with options.trace. */

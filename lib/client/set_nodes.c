@@ -1,9 +1,9 @@
-/* set_nodes.c - redlock_client_set_nodes(): other nodes, while everything runs.
+/* set_nodes.c - redlock_client_set_nodes(): changes the nodes of a running client.
  *
- *   the program gives new lists ---> the client connects to nodes that it has not got yet
- *     ---> a majority of each new list can vote ---> the new lists count, for every lock at once
+ *   the program passes new lists ---> the client connects to the new nodes
+ *     ---> a majority of each new list can vote ---> the new lists apply to all locks at once
  *
- * core/node_change.c makes the decisions. This file knows the addresses, and words the errors. */
+ * core/node_change.c makes the decisions. This file knows the addresses, and formats the errors. */
 #include "set_nodes.h"
 
 #include <string.h>
@@ -101,8 +101,8 @@ static void on_over(struct rlk_cluster *cluster, struct rlk_node_change *change,
 	rlk_free(client, call);
 }
 
-/* Does @change need the votes of current nodes that are unreachable or, like a master that has
- * become a replica, barred from voting? */
+/* Returns true if @change needs the votes of current nodes that are unreachable or, like a master
+ * that has become a replica, barred from voting. */
 static bool needs_lost_nodes(const struct rlk_cluster *cluster,
 			     const struct rlk_node_change *change)
 {
@@ -153,13 +153,13 @@ bool rlk_set_nodes_check(struct redlock_client *client)
 	return ended;
 }
 
-/* Name each node that cannot vote, and what to do about that. */
+/* Write an error message with each node that cannot vote, and the next step. */
 static void say_too_few(struct redlock_client *client, const struct rlk_node_change *change,
 			struct redlock_error *error)
 {
 	struct redlock_report report;
 
-	/* With this status, the text has the next steps. */
+	/* Use this status for now, so that rlk_explain_nodes() appends the next step. */
 	rlk_error(error, REDLOCK_ENOQUORUM,
 		  "too few of these nodes can vote yet, so the client keeps using the previous "
 		  "ones%s",
@@ -197,7 +197,7 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 	return true;
 }
 
-/* @settings: where the nodes come from, or NULL if the program has listed them. */
+/* @settings is the source of the nodes, or NULL if the program has listed them. */
 static int begin(struct redlock_client *client, const struct rlk_parsed_nodes *given,
 		 const struct redlock_settings *settings, struct call *call,
 		 struct redlock_error *error)

@@ -10,7 +10,8 @@ struct redlock_settings;
  * called back. */
 bool rlk_set_nodes_check(struct redlock_client *client);
 /* Stop waiting for the change that was started with @data, and write to @error why it is not
- * complete. The change itself goes on. Returns false, and does nothing, if its callback is due. */
+ * complete. The change itself continues. Returns false, and does nothing, if its callback is
+ * due. */
 bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 			 struct redlock_error *error);
 /* Like redlock_client_set_nodes(), with the nodes and the credentials files of @settings. */

@@ -14,7 +14,7 @@
 #include "client.h"
 #include "lock_handle.h"
 
-/* How long a vote may take, if the lease is still to be of use. */
+/* Returns the longest time that a vote can take and still yield a usable lease. */
 static uint64_t vote_time_us(const struct rlk_config *config, uint32_t ttl_ms)
 {
 	return rlk_until(rlk_valid_until_us(0, ttl_ms, config->drift_ppm),
@@ -60,7 +60,7 @@ uint32_t rlk_short_ttl_slow_answer_us(const struct redlock_client *client,
 	size_t i;
 
 	for (i = 0; ttl_ms != 0 && i < report->node_count; i++) {
-		/* A node that has not answered in this round counts with its last answer. */
+		/* For a node that has not answered in this round, use its last answer. */
 		uint32_t rtt_us = report->nodes[i].vote == REDLOCK_VOTE_NONE
 					  ? client->nodes[client->shown[i]].rtt_us
 					  : report->nodes[i].rtt_us;

@@ -17,7 +17,7 @@
 #include "client.h"
 #include "nodes.h"
 
-/* The index of the first node with a rediss:// URL, or the number of nodes. */
+/* Returns the index of the first node with a rediss:// URL, or given->count if there is none. */
 static unsigned first_tls_node(const struct rlk_parsed_nodes *given)
 {
 	unsigned i = 0;
@@ -55,7 +55,8 @@ static int refuse_clear_text(const struct redlock_client *client,
 			 "clear text: write rediss:// in the URLs, or remove the option");
 }
 
-/* The name of a TLS option that is set, or NULL. A key comes with a certificate. */
+/* Returns the name of a TLS option that is set, or NULL. tls_key_file needs no check, because it
+ * requires tls_cert_file. */
 static const char *first_option(const struct redlock_client *client)
 {
 	if (client->has_tls_option) {

@@ -12,8 +12,8 @@ int rlk_client_open_tls(struct redlock_client *client, const struct rlk_parsed_n
 /* Warn if TLS options are set although no node needs them. If the option comes from @settings,
  * which may be NULL, the warning names the file and the line. */
 void rlk_tls_warn_if_unused(struct redlock_client *client, const struct redlock_settings *settings);
-/* Check that the TLS options fit the nodes of a change. @files: the credentials files of the
- * settings that the nodes come from, or NULL. */
+/* Check that the TLS options fit the nodes of a change. @files lists the credentials files of the
+ * settings that the nodes come from, or is NULL. */
 int rlk_tls_check_change(const struct redlock_client *client, const struct rlk_parsed_nodes *given,
 			 const char *files, struct redlock_error *error);
 

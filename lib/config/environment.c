@@ -33,14 +33,15 @@ static const char *look_up(char name[NAME_SIZE], const char *word)
 
 	snprintf(name, NAME_SIZE, "REDLOCK_%s", word);
 	for (at = name; *at != '\0'; at++) {
-		/* Not toupper(), which follows the locale. */
+		/* toupper() would depend on the locale. */
 		*at = *at == '-' ? '_' : *at >= 'a' && *at <= 'z' ? (char)(*at - 'a' + 'A') : *at;
 	}
 	value = rlk_environment_get(name);
 	return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* @in_ms: the name of the variable ends in _MS, so a plain number is not in seconds. */
+/* Returns true if @value matches the option's value in @in_force. @in_ms means that the name of the
+ * variable ends in _MS, so a plain number is in milliseconds rather than seconds. */
 static bool is_in_force(enum rlk_option_id id, const char *value, bool in_ms,
 			const struct redlock_options *in_force)
 {
@@ -54,7 +55,7 @@ static bool is_in_force(enum rlk_option_id id, const char *value, bool in_ms,
 	if (rlk_option_parse(id, &said, value, UINT32_MAX, strcasecmp) != NULL) {
 		return false;
 	}
-	/* A client that only looks stands in for both "tell" and "refuse". */
+	/* REDLOCK_MISMATCH_LOOK has no setting, and matches both "tell" and "refuse". */
 	if (id == RLK_OPTION_mismatch && in_force->mismatch == REDLOCK_MISMATCH_LOOK) {
 		return said.mismatch != REDLOCK_MISMATCH_IGNORE;
 	}

@@ -8,7 +8,7 @@
 #define RLK_NODES_VARIABLE "REDLOCK_NODES"
 #define RLK_ENVIRONMENT_WARNING_MAX 640
 
-/* As getenv(), but a setuid or setgid program has no variables. */
+/* Like getenv(), but returns NULL in a setuid or setgid program. */
 const char *rlk_environment_get(const char *name);
 
 /* Write a warning about the variables that are named like settings and differ from the options

@@ -12,11 +12,11 @@
 #define RLK_NODE_TIMEOUT_MIN_MS 50
 #define RLK_NODE_TIMEOUT_MAX_MS 500
 
-/* What is wrong with the options of a client. */
+/* The result of validating the options of a client. */
 struct rlk_bad_option {
-	char reason[RLK_REASON_MAX]; /* "": nothing. */
-	const char *subject;	     /* The names of the members. */
-	enum rlk_option_id id; /* RLK_OPTION_COUNT: it is not about a single row of the table. */
+	char reason[RLK_REASON_MAX]; /* Empty if the options are valid. */
+	const char *subject;	     /* The names of the invalid members. */
+	enum rlk_option_id id; /* RLK_OPTION_COUNT unless the error is about a single option. */
 };
 
 /* Copy @given, with defaults for the members that an older program does not have. */
@@ -26,7 +26,7 @@ struct rlk_bad_option rlk_options_find_bad(const struct redlock_options *options
 /* Copy @given, and check the copy. */
 int rlk_options_import(struct redlock_options *options, const struct redlock_options *given,
 		       struct redlock_error *error);
-/* These two write what is wrong to options->error. */
+/* Like rlk_options_import(), but these two write the error to options->error. */
 int rlk_lock_options_import(struct redlock_lock_options *options,
 			    const struct redlock_lock_options *given);
 int rlk_semaphore_options_import(struct redlock_semaphore_options *options,

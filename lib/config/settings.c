@@ -2,7 +2,7 @@
  * lists of nodes.
  *
  * All programs of a machine read their settings here, so that they ask the same nodes for the same
- * keys, and know the same longest TTL. */
+ * keys, and agree on the maximum TTL. */
 #include "settings.h"
 
 #include <errno.h>
@@ -24,7 +24,7 @@
 #include "options.h"
 
 #define USUAL_FILE "/etc/redlock.conf"
-#define FILE_MAX_BYTES 65536 /* A longer file was named by mistake. */
+#define FILE_MAX_BYTES 65536 /* A longer file must be the wrong one. */
 /* The file sets no option beyond this offset. The size that an older program receives must not
  * include more, because some programs, such as the Python package 0.2.0, copy the options together
  * with that size into their own, shorter struct. */
@@ -34,7 +34,7 @@
 struct found {
 	struct redlock_settings seen;
 	struct rlk_settings settings;
-	struct rlk_node_list variable; /* REDLOCK_NODES. */
+	struct rlk_node_list variable; /* The list in REDLOCK_NODES. */
 	const struct rlk_node_list *nodes;
 	char *file;
 	char warning[RLK_ENVIRONMENT_WARNING_MAX];
@@ -49,8 +49,8 @@ static int fail(const struct found *found, const char *why, struct redlock_error
 	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", rlk_path_shown(shown, found->file), why);
 }
 
-/* Say what is wrong with an option by its line and its name in the file. Returns false, and writes
- * nothing, if its value is not from the file. */
+/* Format @reason with the option's line and its name in the file. Returns false, and writes
+ * nothing, if the value does not come from the file. */
 static bool place_option(const struct found *found, enum rlk_option_id id, const char *reason,
 			 char *text, size_t size)
 {
@@ -117,9 +117,9 @@ static int read_open_file(struct found *found, int file, struct redlock_error *e
 	return status;
 }
 
-/* On Windows, the usual file is in \etc of the current drive, which any user can create. It cannot
- * be trusted, but neither can it be ignored: without its key format, a client would lock other keys
- * than those that read it. */
+/* On Windows, the default file is in \etc of the current drive, which any user can create. It
+ * cannot be trusted, but neither can it be ignored: without its key format, a client would lock
+ * different keys from the clients that read it. */
 static int refuse_usual_file(const struct found *found, struct redlock_error *error)
 {
 	return fail(found,
@@ -128,7 +128,7 @@ static int refuse_usual_file(const struct found *found, struct redlock_error *er
 		    error);
 }
 
-/* The usual file may be missing; one that was named may not. */
+/* The default file may be missing, but a file that REDLOCK_CONFIG names must exist. */
 static int read_file(struct found *found, struct redlock_error *error)
 {
 	const char *named = rlk_environment_get(RLK_FILE_VARIABLE);
@@ -313,11 +313,11 @@ void redlock_settings_free(struct redlock_settings *settings)
 	free(found);
 }
 
-/* ---- The options of a program, beside those of the file -------------------------------------- */
+/* ---- Merging a program's options with the file ----------------------------------------------- */
 
-/* Fill the program's @options from the file, wherever they have their default. Elsewhere the
- * program's value counts, and the file's is ignored. A program that sets an option to its default
- * cannot be told from one that does not set it. */
+/* Copy from the file each of the program's @options that has its default value. For the others, the
+ * program's value overrides the file. A program that sets an option to its default is
+ * indistinguishable from one that does not set it. */
 static void merge_options(struct rlk_settings *settings, struct redlock_options *options)
 {
 	bool has_ttl = !rlk_option_is_default(RLK_OPTION_ttl_ms, options);
@@ -336,7 +336,7 @@ static void merge_options(struct rlk_settings *settings, struct redlock_options 
 	options->reserved = settings->options->reserved; /* See RLK_ACCEPTS_UNSEEN. */
 }
 
-/* All clients share the file's longest TTL, so the program's ttl_ms must not exceed it. */
+/* All clients share the file's maximum TTL, so the program's ttl_ms must not exceed it. */
 static int check_ttl(const struct found *found, const struct redlock_options *options,
 		     struct redlock_error *error)
 {
@@ -380,12 +380,12 @@ int rlk_settings_for(struct redlock_settings **settings, const struct redlock_op
 	return 0;
 }
 
-/* ---- A list of nodes alone ------------------------------------------------------------------- */
+/* ---- Lists of nodes without other settings --------------------------------------------------- */
 
-/* Nothing is left out of a list but comments: a client that asks fewer nodes than the others has
- * another quorum, and then two clients may hold one lock. */
+/* Only comments may be skipped in a list. A client that asks fewer nodes than the others has a
+ * different quorum, so two clients could hold the same lock. */
 
-/* What the program gets, in one piece. */
+/* Copy @list into a single block, which the program can pass to free(). */
 static struct redlock_nodes *copy_list(const struct rlk_node_list *list)
 {
 	size_t size = sizeof(struct redlock_nodes) + list->count * sizeof(char *), i;
@@ -411,7 +411,8 @@ static struct redlock_nodes *copy_list(const struct rlk_node_list *list)
 	return nodes;
 }
 
-/* @wrong: what is wrong with the list, or NULL. @source: where the list is from. Frees the list. */
+/* Copy @list to *@nodes, and clear it. @problem is the error from parsing it, or NULL. @source
+ * names its origin for the error message. */
 static int hand_out_list(struct redlock_nodes **nodes, struct rlk_node_list *list,
 			 const char *source, const char *wrong, struct redlock_error *error)
 {

@@ -1,8 +1,8 @@
 /* settings_parse.c - parses a settings file: one setting on each line, named like the options of
- * the command. text/options.def says which settings there are.
+ * the command. text/options.def lists the settings.
  *
- * Nothing is skipped but comments: a client that has another list of nodes, another key format or
- * another longest TTL than the others may hold a lock together with one of them. */
+ * Only comments are skipped, because a client with a different list of nodes, key format or maximum
+ * TTL could hold a lock at the same time as another client. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,9 +19,9 @@
 #define TYPOS_MAX 2
 
 enum line_kind {
-	LINE_EMPTY,   /* Or a comment. */
+	LINE_EMPTY,   /* A blank line or a comment. */
 	LINE_SETTING, /* "name = value". */
-	LINE_URLS,    /* It continues a list that began above. */
+	LINE_URLS,    /* The continuation of a list of nodes. */
 	LINE_OTHER
 };
 
@@ -34,14 +34,14 @@ struct line {
 struct reader {
 	struct rlk_settings *settings;
 	unsigned line;
-	bool in_list; /* The last setting was a list of nodes, and may go on. */
+	bool in_list; /* The last setting was a list of nodes, which may continue. */
 	char *wrong;
 	size_t size;
 };
 
 /* ---- The names of settings ------------------------------------------------------------------- */
 
-/* NULL for an option that is no setting. */
+/* Returns NULL for an option that the file cannot set. */
 static const char *setting_name(unsigned which)
 {
 	if (which < RLK_OPTION_COUNT) {
@@ -50,7 +50,7 @@ static const char *setting_name(unsigned which)
 	return which == RLK_SETTING_NODES ? "nodes" : "node";
 }
 
-/* RLK_SETTINGS: there is none of that name. */
+/* Returns RLK_SETTINGS if there is no such setting. */
 static unsigned find_setting(const char *name)
 {
 	unsigned which;
@@ -86,7 +86,7 @@ static size_t least(size_t a, size_t b, size_t c)
 	return ab < c ? ab : c;
 }
 
-/* How many letters have to be inserted, deleted or changed. */
+/* Returns the Levenshtein distance: how many letters must be inserted, deleted or changed. */
 static size_t edit_distance(const char *word, const char *known)
 {
 	size_t row[WORD_MAX + 1], above, corner, i, j;
@@ -107,7 +107,7 @@ static size_t edit_distance(const char *word, const char *known)
 	return row[length];
 }
 
-/* Is @word a misspelling of @known, or a longer form of it? */
+/* Returns true if @word is a misspelling of @known, or a longer form of it. */
 static bool is_near(const char *word, const char *known)
 {
 	size_t length = strlen(known);
@@ -115,20 +115,20 @@ static bool is_near(const char *word, const char *known)
 	if (strlen(word) > WORD_MAX || length > WORD_MAX) {
 		return false;
 	}
-	/* As "tls-ca-file" for "tls-ca". */
+	/* For example, "tls-ca-file" for "tls-ca". */
 	if (strncmp(word, known, length) == 0 && word[length] == '-') {
 		return true;
 	}
 	return edit_distance(word, known) <= (length > TYPOS_MAX + 2 ? TYPOS_MAX : 1);
 }
 
-/* The name that was probably meant by an unknown @name; or NULL. */
+/* Returns the setting that an unknown @name probably means, or NULL. */
 static const char *suggest_setting(const char *name)
 {
 	unsigned i;
 
 	for (i = 0; i < RLK_SETTINGS; i++) {
-		/* The lists of nodes come first. */
+		/* Try "nodes" and "node" first. */
 		const char *known = setting_name((RLK_SETTING_NODES + i) % RLK_SETTINGS);
 
 		if (known != NULL && is_near(name, known)) {
@@ -140,8 +140,8 @@ static const char *suggest_setting(const char *name)
 
 /* ---- Name and value -------------------------------------------------------------------------- */
 
-/* People copy lines from shells, units and other programs' files. So ":" may replace "="; "export",
- * "--" and "REDLOCK_" may precede the name; and the value may be quoted. */
+/* People copy lines from shells, systemd units and other programs' files. So ":" may replace "=";
+ * "export", "--" and "REDLOCK_" may precede the name; and the value may be quoted. */
 
 static char *skip_blanks(char *at)
 {
@@ -214,14 +214,14 @@ static enum line_kind split_line(struct line *line, char *text)
 	return split_setting(line, at) ? LINE_SETTING : LINE_OTHER;
 }
 
-/* ---- Around a value -------------------------------------------------------------------------- */
+/* ---- Quotes and comments --------------------------------------------------------------------- */
 
-/* If the quote that began at @open ends at @at: the length of the closing quote; else 0. */
+/* Returns the length of the quote at @at if it closes the one at @open, and otherwise 0. */
 static size_t closes(const char *open, const char *at)
 {
 	size_t length = rlk_quote_at(at);
 
-	/* There are many pairs of the typographic ones. */
+	/* Typographic quotes are paired in many ways, so accept any of them. */
 	return length > 1 || *at == *open ? length : 0;
 }
 
@@ -245,7 +245,7 @@ static const char *unquote(struct line *line, size_t length)
 	return NULL;
 }
 
-/* A comment is set off by a blank: a key may have a "#" in it. */
+/* A comment must be preceded by whitespace, because a key may contain "#". */
 static void cut_comment(char *at)
 {
 	char *end = at;
@@ -261,8 +261,8 @@ static void cut_comment(char *at)
 	*end = '\0';
 }
 
-/* The value without quotes, blanks around it and a comment behind it. Returns NULL, or what is
- * wrong. */
+/* Strip quotes, surrounding whitespace and a trailing comment from the value. Returns NULL, or an
+ * error message. */
 static const char *unwrap_value(struct line *line)
 {
 	size_t length = rlk_quote_at(line->value);
@@ -278,7 +278,8 @@ static const char *unwrap_value(struct line *line)
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-/* As C:\folder, C:/folder or \\server\share. C:folder is relative. */
+/* Returns true for an absolute path such as C:\folder, C:/folder or \\server\share. C:folder is
+ * relative. */
 static bool is_windows_path(const char *path)
 {
 	bool letter = (path[0] | 0x20) >= 'a' && (path[0] | 0x20) <= 'z';
@@ -296,7 +297,7 @@ static const char *check_path(const struct rlk_settings *settings, const char *p
 				 : "expected an absolute path";
 }
 
-/* There is room for all values of the file. */
+/* The buffer cannot overflow, because it is as large as the whole file. */
 static const char *add_credentials_file(struct rlk_settings *settings, const char *value)
 {
 	char *name;
@@ -332,9 +333,9 @@ static const char *set_option(struct rlk_settings *settings, enum rlk_option_id 
 	return rlk_option_table[id].kind == RLK_KIND_PATH ? check_path(settings, value) : wrong;
 }
 
-/* ---- Complaints ------------------------------------------------------------------------------ */
+/* ---- Error messages -------------------------------------------------------------------------- */
 
-/* Returns false, as all functions do that have found something wrong. */
+/* Write the error message. Always returns false, which the caller can return in turn. */
 static bool complain(const struct reader *reader, const char *name, const char *what)
 {
 	snprintf(reader->wrong, reader->size, "line %u: %s%s%s", reader->line, name,
@@ -342,7 +343,8 @@ static bool complain(const struct reader *reader, const char *name, const char *
 	return false;
 }
 
-/* The unknown name is shown only if it is near a known one: else it may be half of a password. */
+/* An unknown name is shown only if it resembles a known one, because it might otherwise be part of
+ * a password. */
 static bool complain_of_name(const struct reader *reader, const char *name)
 {
 	const char *meant = suggest_setting(name);
@@ -413,7 +415,8 @@ static bool read_setting(struct reader *reader, struct line *line)
 	return wrong == NULL || complain(reader, setting_name(which), wrong);
 }
 
-/* Is the line the rest of a group's URL? There, "host:port" looks like a setting. */
+/* Returns true if the line may be the rest of a group's URL, whose "host:port" looks like a
+ * setting. */
 static bool continues_group(const struct reader *reader, enum line_kind kind)
 {
 	const struct rlk_node_list *nodes = &reader->settings->nodes;
@@ -447,7 +450,7 @@ static bool read_line(struct reader *reader, char *text)
 	}
 }
 
-/* ---- What belongs together ------------------------------------------------------------------- */
+/* ---- Checks across settings ------------------------------------------------------------------ */
 
 static bool complain_of(struct reader *reader, unsigned which, const char *what)
 {

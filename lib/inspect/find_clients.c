@@ -1,8 +1,8 @@
 /* find_clients.c - redlock_find_clients(): the clients that hold a resource or wait for it.
  *
- * This takes two surveys. First each node is asked which owner tokens it has; what a quorum reports
- * counts. Then, unless none of the tokens is from this library, each node is asked for its
- * connections, whose names describe the client that created a token: see client/identity.h. */
+ * This takes two surveys. The first asks each node for its owner tokens, and a token counts if a
+ * quorum reports it. If any token is from this library, the second asks each node for its
+ * connections, whose names describe the client that created the token. See client/identity.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,13 +17,13 @@
 
 #define DIGEST_LEN 8 /* Too short to reveal the token. */
 
-/* A client that holds the resource or waits for it, as the nodes have shown it so far. */
+/* A client that holds the resource or waits for it, as the nodes have reported it so far. */
 struct party {
 	struct redlock_client_info info;
 	struct rlk_identity identity;
 	char digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1];
-	uint32_t on;	   /* Set of the nodes that tell of it. */
-	uint64_t since_us; /* It waits since then, by the clocks of the nodes. */
+	uint32_t on;	   /* A bit mask of the nodes that report this client. */
+	uint64_t since_us; /* When the client began to wait, by the clocks of the nodes. */
 	int64_t left_ms[REDLOCK_NODES_MAX];
 	struct party *next;
 };
@@ -31,9 +31,9 @@ struct party {
 /* All clients that a search has found so far. */
 struct parties {
 	struct redlock_client *client;
-	struct party *first; /* In no order. */
+	struct party *first; /* Unordered until sort() is called. */
 	size_t readers[REDLOCK_NODES_MAX], waiting[REDLOCK_NODES_MAX], answers;
-	char refusal[RLK_NODE_ERROR_MAX]; /* Why a node did not tell its connections. */
+	char refusal[RLK_NODE_ERROR_MAX]; /* Why a node did not list its connections. */
 };
 
 /* ---- Parsing owner tokens -------------------------------------------------------------------- */
@@ -52,7 +52,7 @@ static enum redlock_role role_of(char kind)
 	}
 }
 
-/* Find the party, which another node may have shown before, or add it. NULL: out of memory. */
+/* Find a party that another node has already reported, or add it. Returns NULL if out of memory. */
 static struct party *find(struct parties *parties, enum redlock_role role, unsigned slot,
 			  const char *digest, const char *head)
 {
@@ -79,7 +79,7 @@ static struct party *find(struct parties *parties, enum redlock_role role, unsig
 	return party;
 }
 
-/* "kind slot ms digest head", or "n readers waiting". */
+/* Parse "kind slot ms digest head" or "n readers waiting". Returns false if out of memory. */
 static bool note_line(struct parties *parties, unsigned node, const char *line)
 {
 	char kind, digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1] = "";
@@ -107,7 +107,7 @@ static bool note_line(struct parties *parties, unsigned node, const char *line)
 	return true;
 }
 
-/* What the script "holders" says on a node. False: out of memory. */
+/* Parse a node's reply to holders.lua. Returns false if out of memory. */
 static bool note_holders(struct parties *parties, unsigned node, const char *text)
 {
 	parties->answers++;
@@ -126,7 +126,7 @@ static bool is_ours(const struct party *party)
 	return strlen(party->head) == RLK_TOKEN_HEAD_LEN;
 }
 
-/* Has one of them an owner token of this library? */
+/* Returns true if any party has an owner token of this library. */
 static bool any_is_ours(const struct parties *parties)
 {
 	const struct party *party;
@@ -141,7 +141,7 @@ static bool any_is_ours(const struct parties *parties)
 
 /* ---- Parsing connections --------------------------------------------------------------------- */
 
-/* What CLIENT LIST says on a node. */
+/* Parse a node's reply to CLIENT LIST. */
 static void note_connections(struct parties *parties, const char *text)
 {
 	const char *name, *mark;
@@ -159,7 +159,7 @@ static void note_connections(struct parties *parties, const char *text)
 
 /* ---- The result ------------------------------------------------------------------------------ */
 
-/* What a quorum of the nodes reaches, in one of the lists. The values are not below -1. */
+/* Returns the largest value that a quorum of any one list reaches. No value may be less than -1. */
 static int64_t quorum_th(const struct redlock_client *client, const int64_t *values)
 {
 	uint64_t above[REDLOCK_NODES_MAX] = {0};
@@ -182,7 +182,7 @@ static size_t quorum_count(const struct redlock_client *client, const size_t *co
 	return (size_t)quorum_th(client, values);
 }
 
-/* What is on too few nodes comes last. */
+/* Parties that are not on a quorum of the nodes sort last. */
 static bool comes_before(const struct party *a, const struct party *b,
 			 const struct rlk_lists *lists)
 {
@@ -252,11 +252,12 @@ static void complete(const struct parties *parties, struct party *party)
 	info->purpose = party->identity.purpose;
 	info->pid = party->identity.pid;
 	info->unknown = why_unknown(parties, party);
-	party->head[8] = '\0'; /* More of it would say no more. */
+	party->head[8] = '\0'; /* A longer prefix would add no information. */
 	info->token = party->head;
 }
 
-/* Those on a quorum of the nodes. @clients->clients is to be freed. False: out of memory. */
+/* Fill in @clients with the parties that are on a quorum of the nodes. The caller must free
+ * @clients->clients. Returns false if out of memory. */
 static bool list_parties(struct parties *parties, struct redlock_clients *clients)
 {
 	const struct redlock_client_info **list;
@@ -304,7 +305,7 @@ struct search {
 struct look {
 	struct search *search;
 	struct redlock_client *client;
-	struct rlk_survey survey; /* Last: it ends in an array. */
+	struct rlk_survey survey; /* Must be last, because it ends in a flexible array. */
 };
 
 static struct look *look_of(struct rlk_survey *survey)
@@ -318,7 +319,8 @@ static void gone(struct rlk_survey *survey)
 	rlk_free(look->client, look);
 }
 
-/* What differs between the two surveys is in @survey. False: out of memory. */
+/* @survey is a template with the members that differ between the two surveys. Returns false if out
+ * of memory. */
 static bool start_survey(struct search *search, struct rlk_name *name,
 			 const struct rlk_survey *survey)
 {
@@ -415,7 +417,7 @@ static void done_holders(struct rlk_survey *survey, bool closed)
 	}
 }
 
-/* The length of what the key format has behind the name. */
+/* Returns the length of the suffix that the key format appends to a name. */
 static uint16_t tail_len(const char *format)
 {
 	while (format[0] != '%' || format[1] != 's') {

@@ -23,7 +23,7 @@ struct block {
 	struct witness_texts texts[];
 };
 
-/* ---- Each witness once ----------------------------------------------------------------------- */
+/* ---- Removing duplicate witnesses ------------------------------------------------------------ */
 
 static bool resolves_to(struct rlk_witness *witness, const struct rlk_address *address)
 {
@@ -45,7 +45,7 @@ static bool is_same(struct rlk_witness *a, struct rlk_witness *b)
 	return resolves_to(a, &b->member.address) || resolves_to(b, &a->member.address);
 }
 
-/* Of the entries for one witness, the one that answers is shown, or else the first. */
+/* If a witness has several entries, the one that answers is shown, or else the first. */
 static bool is_shown(const struct rlk_witnesses *all, unsigned index)
 {
 	unsigned i;
@@ -103,8 +103,8 @@ static const struct redlock_group_status *describe(struct redlock_client *client
 {
 	const struct rlk_term *term = &link->node->term;
 	const struct rlk_witnesses *all = &term->group->witnesses;
-	/* A Sentinel that knows both groups is not marked, but its address is the one to correct.
-	 */
+	/* A Sentinel that knows both groups is not marked as a stranger, but its address is the one
+	 * to correct. */
 	const struct rlk_witness *culprit = rlk_strangers_culprit(all);
 	struct rlk_tally tally = rlk_witnesses_tally(all, term->voter, rlk_now(&client->cluster));
 	struct block *block = rlk_calloc(client, sizeof *block + all->count * sizeof *block->texts);

@@ -1,4 +1,4 @@
-/* peek.c - redlock_peek(): does any client have a lock? core/holder.c decides. */
+/* peek.c - redlock_peek(): checks whether a lock is held. core/holder.c evaluates the answers. */
 #include "../client/client.h"
 #include "../client/loop.h"
 #include "../client/memory.h"

@@ -30,9 +30,9 @@ int rlk_lock_why(struct redlock_lock *lock, struct redlock_report *report);
  * Otherwise it is canceled. */
 void rlk_lock_time_out(struct redlock_lock *lock);
 
-/* The owner token, for a binding that keeps a copy; NULL if @lock has no lease. The next waiter may
- * still inherit this token. So if the binding shows its copy to the program, it must disclose the
- * token before it releases the lock, and it must not show the copy afterwards. */
+/* Returns the owner token for a binding that keeps a copy, or NULL if @lock has no lease. The next
+ * waiter may still inherit this token. So if the binding shows its copy to the program, it must
+ * disclose the token before it releases the lock, and it must not show the copy afterwards. */
 const char *rlk_undisclosed_token(const struct redlock_lock *lock, size_t *len);
 
 #endif

@@ -27,14 +27,14 @@
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
 
-/* Is the callback of this operation still to come? For the program the operation is under way until
- * then, even if the core has decided it. */
+/* Returns true if the callback of @operation has not been called yet. Until then, the program sees
+ * the operation as in progress, even if the core has decided it. */
 static bool is_pending(const struct redlock_lock *lock, enum rlk_event operation)
 {
 	return lock->cb[operation] != NULL;
 }
 
-/* Its callback will say REDLOCK_ECANCELED, whatever the outcome was. */
+/* Make the callback of @operation receive REDLOCK_ECANCELED, whatever the outcome was. */
 static void cancel_pending(struct redlock_lock *lock, enum rlk_event operation)
 {
 	if (is_pending(lock, operation)) {
@@ -42,8 +42,8 @@ static void cancel_pending(struct redlock_lock *lock, enum rlk_event operation)
 	}
 }
 
-/* What to tell the program now. Other callbacks, a busy loop or a fork may have come between the
- * decision of the core and this callback. */
+/* Returns the status to report to the program now. Other callbacks, a busy loop or a fork may have
+ * come between the decision of the core and this callback. */
 static int status_now(struct redlock_lock *lock, enum rlk_event news, int status,
 		      const struct redlock_report *report)
 {
@@ -62,7 +62,8 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 	return refusal != 0 ? refusal : REDLOCK_EEXPIRED;
 }
 
-/* Why the lease is at risk or over, if that is what @news with @status reports. */
+/* Returns why the lease is at risk, has expired or was lost, if @event with @status reports
+ * that. */
 static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event news, int status)
 {
 	if (news == RLK_AT_RISK || news == RLK_LOST || rlk_event_is_due(core, RLK_LOST)) {
@@ -120,7 +121,8 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 		report.reason = is_unconfirmed ? REDLOCK_EHELD : core->reason;
 	}
 	if (news != RLK_LOST) {
-		lock->cb[news] = NULL; /* First: the callback may begin the next operation. */
+		/* Clear this first, because the callback may start the next operation. */
+		lock->cb[news] = NULL;
 		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
 	}
 	if (status != 0) {
@@ -233,7 +235,7 @@ static int begin_release(struct redlock_lock *lock, int status, redlock_lock_cb 
 		cancel_pending(lock, RLK_EXTENDED);
 		begin(lock, RLK_RELEASED, cb, data);
 	} else if (status == REDLOCK_EEXPIRED) {
-		rlk_client_wake(lock->client); /* For the keys that a lost lease had left. */
+		rlk_client_wake(lock->client); /* A lost lease may have left keys to release. */
 	}
 	return status;
 }
@@ -285,7 +287,8 @@ int rlk_plain_cancel(struct redlock_lock *lock)
 		return REDLOCK_EINVAL;
 	}
 	if (rlk_lock_cancel(&lock->core) != 0 && is_pending(lock, RLK_ACQUIRED)) {
-		rlk_lock_end(&lock->core, REDLOCK_ECANCELED); /* It may have been granted. */
+		/* The lock may already have been granted. */
+		rlk_lock_end(&lock->core, REDLOCK_ECANCELED);
 	}
 	rlk_client_wake(lock->client);
 	return 0;
@@ -346,8 +349,8 @@ static struct rlk_lock_config config_of(const struct redlock_client *client,
 	return config;
 }
 
-/* Refuse a name whose key could be a helper key of another lock: scripts overwrite or delete those
- * without a look at them. */
+/* Refuse a name whose key could be a helper key of another lock, because scripts overwrite or
+ * delete helper keys without checking them. */
 static int check_keys(const struct rlk_name *name, struct redlock_error *error)
 {
 	struct rlk_part key = {0};
@@ -382,9 +385,9 @@ static int check_resources(const struct redlock_resource *resources, size_t coun
 	return 0;
 }
 
-/* The option that node_may_change does not support, or NULL. With a program's own token, an old
- * copy of the node could have an earlier lease under that token, and vote. The scripts for readers
- * and for several resources do not check that the server is still the same. */
+/* Returns the option that node_may_change does not support, or NULL. With a program's own token, an
+ * old copy of the node could have an earlier lease under that token, and vote. The scripts for
+ * readers and for several resources do not check that the server is still the same. */
 static const char *find_unsupported(const struct redlock_client *client, size_t count,
 				    const struct redlock_lock_options *options)
 {
@@ -424,7 +427,7 @@ static int check(const struct redlock_client *client, const struct redlock_resou
 	return status;
 }
 
-/* Free a lock that is half made; both pointers may be NULL. */
+/* Free a partially constructed lock. @lock and @name may be NULL. */
 static void discard(struct redlock_client *client, struct redlock_lock *lock, struct rlk_name *name)
 {
 	if (lock != NULL) {
@@ -458,7 +461,7 @@ static size_t write_names(char *out, const struct redlock_resource *resources, s
 	return n;
 }
 
-/* Allocate the lock, with its token buffer and its name behind it. */
+/* Allocate the lock, followed by its token buffer and its name. */
 static struct redlock_lock *allocate(struct redlock_client *client, size_t token_len,
 				     const struct redlock_resource *resources, size_t count)
 {
@@ -476,7 +479,7 @@ static struct redlock_lock *allocate(struct redlock_client *client, size_t token
 	return lock;
 }
 
-/* For unless_held. Returns 0 or REDLOCK_ENOMEM. */
+/* Allocate the state of the option unless_held. Returns 0 or REDLOCK_ENOMEM. */
 static int open_taken(struct redlock_lock *lock, const struct redlock_resource *first)
 {
 	lock->taken = rlk_calloc(lock->client, sizeof *lock->taken);
@@ -488,7 +491,8 @@ static int open_taken(struct redlock_lock *lock, const struct redlock_resource *
 	return lock->taken->key != NULL ? 0 : REDLOCK_ENOMEM;
 }
 
-/* @resources: sorted, without duplicates. @first: the one that the program named first. */
+/* @resources must be sorted and free of duplicates. @first is the resource that the program listed
+ * first. */
 static int create_sorted(struct redlock_lock **out, struct redlock_client *client,
 			 const struct redlock_resource *resources, size_t count,
 			 const struct redlock_resource *first,
@@ -546,8 +550,8 @@ static int compare(const struct redlock_resource *a, const struct redlock_resour
 	return order != 0 ? order : (a->len > b->len) - (a->len < b->len);
 }
 
-/* In the order of their names, so that all clients make the same key of the same resources. Returns
- * what is wrong with a resource, or NULL. */
+/* Sort the resources by name, so that all clients derive the same key from them. Returns NULL, or
+ * an error message. */
 static const char *sort(struct redlock_resource *sorted, const struct redlock_resource *given,
 			size_t count)
 {

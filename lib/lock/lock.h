@@ -12,7 +12,8 @@ void rlk_plain_register(struct redlock_lock *lock);
 void rlk_plain_free(struct redlock_lock *lock);
 
 int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_cb cb, void *data);
-/* Like an acquire, but see rlk_lock_park(). */
+/* Like rlk_plain_acquire(), but the lock only waits, without asking the nodes. See
+ * rlk_lock_park(). */
 int rlk_plain_park(struct redlock_lock *lock, uint64_t deadline_us, redlock_lock_cb cb, void *data);
 int rlk_plain_extend(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
 int rlk_plain_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data);
@@ -20,7 +21,7 @@ int rlk_plain_remember(struct redlock_lock *lock, uint32_t duration_ms, redlock_
 		       void *data);
 int rlk_plain_cancel(struct redlock_lock *lock);
 int rlk_plain_leave(struct redlock_lock *lock);
-/* The error with which rlk_lock_time_out() ends the acquire, or 0 if it cancels it. */
+/* Returns the error with which rlk_lock_time_out() fails the acquire, or 0 to cancel it instead. */
 int rlk_plain_timeout_status(struct redlock_lock *lock);
 
 #endif

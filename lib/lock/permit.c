@@ -2,7 +2,8 @@
  *
  * The core (core/slots.h) decides which slots to ask for. This file owns their locks, and turns the
  * callbacks of those locks into the callbacks of the handle. A lock is created when its slot is
- * first asked for. It then stays, because other threads may be reading its validity. */
+ * first asked for. It then lives as long as the permit, because other threads may be reading its
+ * validity. */
 #include "permit.h"
 
 #include <inttypes.h>
@@ -19,7 +20,7 @@
 #include "../text/status.h"
 #include "lock.h"
 
-#define SUFFIX_MAX 3 /* "#63" */
+#define SUFFIX_MAX 3 /* The length of "#63". */
 
 static void on_acquired(struct redlock_lock *lock, int status, const struct redlock_report *report,
 			void *data);
@@ -67,7 +68,8 @@ static void call_back(struct rlk_slot *slot, enum rlk_event event, int status,
 
 	relabel(&report, slot);
 	if (event != RLK_AT_RISK && event != RLK_LOST) {
-		lock->cb[event] = NULL; /* First: the callback may begin the next operation. */
+		/* Clear this first, because the callback may start the next operation. */
+		lock->cb[event] = NULL;
 	}
 	if (cb != NULL) {
 		cb(lock, permit->freed ? REDLOCK_ECANCELED : status, &report,
@@ -80,7 +82,7 @@ static bool is_asked(const struct rlk_slot *slot)
 	return slot->state == RLK_SLOT_ASKED && rlk_lock_wants(slot->lock);
 }
 
-/* An acquire waits for several slots, and reports the state of this one. NULL if there is none. */
+/* An acquire may wait for several slots. Returns the one whose state it reports, or NULL. */
 static struct rlk_slot *first_asked(struct rlk_slots *slots)
 {
 	struct rlk_slot *slot;
@@ -104,7 +106,7 @@ int rlk_permit_why(struct redlock_lock *lock, struct redlock_report *report)
 	return status;
 }
 
-/* ---- What the core asks for ------------------------------------------------------------------ */
+/* ---- Functions that the core calls ----------------------------------------------------------- */
 
 static int create_lock(struct redlock_lock **lock, struct rlk_permit *permit, struct rlk_slot *slot)
 {
@@ -176,7 +178,7 @@ static void end_acquire(struct rlk_slot *slot, int status)
 	permit->stop.status = permit->refusal.status = 0;
 	rlk_report(rlk_lock_of(slot->lock), &report);
 	if (slot == &permit->slots.seat) {
-		report.elapsed_us = 0; /* It has had no round. */
+		report.elapsed_us = 0; /* The seat never asks the nodes. */
 		report.way = permit->slots.in_queue ? REDLOCK_WAY_CLIENT : REDLOCK_WAY_NONE;
 	}
 	report.attempts = permit->slots.attempts;
@@ -189,7 +191,7 @@ static const struct rlk_slots_user slots_user = {create_slot, park_seat, acquire
 
 /* ---- Callbacks of the slots' locks ----------------------------------------------------------- */
 
-/* The last call in each callback of a slot's lock. It may free the permit. */
+/* Call this last in each callback of a slot's lock. It may free the permit. */
 static void end_callback(struct rlk_slot *slot)
 {
 	struct rlk_permit *permit = permit_of(slot);
@@ -223,7 +225,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 	}
 	if (!rlk_slot_answered(slot, status)) {
 		if (rlk_plain_release(lock, on_unwanted_released, slot) != 0) {
-			return; /* Lost since it was granted: on_lost() does the rest. */
+			return; /* The lease is already lost, so on_lost() does the rest. */
 		}
 		permit_of(slot)->due++;
 	}
@@ -237,7 +239,7 @@ static void on_at_risk(struct redlock_lock *lock, int status, const struct redlo
 
 	(void)lock;
 	if (slot->state == RLK_SLOT_HELD) {
-		permit_of(slot)->due++; /* This callback. */
+		permit_of(slot)->due++; /* Count this callback. */
 		call_back(slot, RLK_AT_RISK, status, report);
 		end_callback(slot);
 	}
@@ -268,7 +270,7 @@ static void on_lost(struct redlock_lock *lock, int status, const struct redlock_
 
 	rlk_slot_vacated(slot);
 	if (held) {
-		permit->due++; /* This callback. */
+		permit->due++; /* Count this callback. */
 		permit->lost = lock;
 		atomic_store(&permit->held, NULL);
 		call_back(slot, RLK_LOST, status, report);
@@ -387,7 +389,7 @@ int rlk_permit_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data
 	return status;
 }
 
-/* The next callback of a slot completes the acquire with @status. The report is on @witness or, if
+/* The next callback of a slot completes the acquire with @status. The report is on @reported or, if
  * that is NULL, on the slot of that callback. */
 static void stop_acquire(struct rlk_permit *permit, int status, struct rlk_slot *witness)
 {
@@ -418,7 +420,7 @@ bool rlk_permit_time_out(struct redlock_lock *lock)
 	struct rlk_slot_error why = permit->refusal;
 
 	if (permit->slots.ended) {
-		return true; /* It has failed, and its callback is due. */
+		return true; /* The acquire has already failed, and its callback is due. */
 	}
 	/* Prefer a slot that is still waiting, unless it has had no answer yet, or the wait has
 	 * already timed out for another slot. */
@@ -477,7 +479,8 @@ void rlk_permit_free(struct redlock_lock *lock)
 	}
 }
 
-/* Creating the seat also validates the options for all slots. */
+/* Create the seat, which is the extra lock that is only ever parked (see core/slots.h). That also
+ * validates the options for all slots. */
 static int open_slots(struct rlk_permit *permit, const struct redlock_lock_options *given)
 {
 	struct redlock_lock *seat;

@@ -10,7 +10,7 @@
 
 /* An error, and the slot whose votes explain it. */
 struct rlk_slot_error {
-	int status; /* 0: none. */
+	int status; /* 0 if there is no error. */
 	struct rlk_slot *slot;
 };
 
@@ -18,19 +18,19 @@ struct rlk_slot_error {
 struct rlk_permit {
 	struct redlock_allocator allocator; /* The client may be freed with the last slot. */
 	struct rlk_slots slots;
-	struct redlock_lock_options options; /* For the locks of the slots. */
-	struct rlk_slot *_Atomic held;	     /* NULL: none is. Any thread may read it. */
-	unsigned due;			     /* Callbacks of slots that are pending or running. */
-	bool releasing;			     /* The release may have no callback. */
-	bool freed;			     /* The memory remains until no callback is due. */
+	struct redlock_lock_options options; /* The options for the slots' locks. */
+	struct rlk_slot *_Atomic held;	     /* The held slot, or NULL. Any thread may read it. */
+	unsigned due;			     /* The number of pending or running slot callbacks. */
+	bool releasing;		       /* A release is in progress, even without a callback. */
+	bool freed;		       /* The memory remains until no callback is due. */
 	struct redlock_lock *lost;     /* The slot whose lost lease may still have keys, or NULL. */
-	struct rlk_slot_error refusal; /* The latest in this acquire. */
+	struct rlk_slot_error refusal; /* The latest refusal during this acquire. */
 	struct rlk_slot_error stop;    /* The acquire was stopped, and its callback is due. */
 	redlock_lock_cb on_waiting;
 	struct {
 		redlock_semaphore_cb acquired, extended, released, at_risk, lost, waiting;
-	} semaphore;		    /* Only for semaphore.c. */
-	struct redlock_lock handle; /* Last: it ends in an array. */
+	} semaphore;		    /* Callbacks that only semaphore.c uses. */
+	struct redlock_lock handle; /* Must be last, because it ends in a flexible array. */
 };
 
 static inline struct rlk_permit *rlk_permit_of(const struct redlock_lock *lock)
@@ -38,7 +38,7 @@ static inline struct rlk_permit *rlk_permit_of(const struct redlock_lock *lock)
 	return RLK_CONTAINER_OF(lock, struct rlk_permit, handle);
 }
 
-/* Returns the lock of @slot, which may be NULL. */
+/* Returns the lock of @slot, or NULL if @slot is NULL. */
 static inline struct redlock_lock *rlk_slot_lock(const struct rlk_slot *slot)
 {
 	return slot == NULL ? NULL : rlk_lock_of(slot->lock);

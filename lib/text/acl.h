@@ -1,12 +1,12 @@
-/* acl.h - reads the list of ACL permissions that a node's user lacks; pure. */
+/* acl.h - reads the list of ACL permissions that a node's user lacks. */
 #ifndef RLK_TEXT_ACL_H
 #define RLK_TEXT_ACL_H
 
 #include <stdbool.h>
 #include <string.h>
 
-/* Does @list, such as "+info +config|get", have @command, such as "+config", or a subcommand of it?
- * Older servers name only the command, newer ones the subcommand too. */
+/* Returns true if @list, such as "+info +config|get", contains @command, such as "+config", or one
+ * of its subcommands. Older servers name only the command, and newer ones the subcommand too. */
 static inline bool rlk_acl_has_command(const char *list, const char *command)
 {
 	size_t len = strlen(command);

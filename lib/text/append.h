@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 /* Appends to the string in @text, a buffer of @size bytes. Returns false if the result had to be
- * cut, which never happens within a UTF-8 character. */
+ * truncated, which never happens within a UTF-8 character. */
 bool rlk_append(char *text, size_t size, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 

@@ -1,11 +1,11 @@
-/* digest.h - a number by which to recognise a text again; pure. */
+/* digest.h - a non-cryptographic hash of a string. */
 #ifndef RLK_DIGEST_H
 #define RLK_DIGEST_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* FNV-1a. Never 0. */
+/* Returns the FNV-1a hash with its lowest bit set, so that it is never 0. */
 static inline uint64_t rlk_digest(const char *text, size_t len)
 {
 	uint64_t hash = UINT64_C(14695981039346656037);

@@ -1,7 +1,7 @@
-/* duration.c - durations as people write them; pure.
+/* duration.c - parses durations such as "1m30s".
  *
- * Written out instead of strtod(): that one takes "inf", "0x10", "1e3" and the decimal comma of
- * some locales, none of which is meant here. */
+ * It does not use strtod(), which would also accept "inf", "0x10", "1e3" and the decimal comma of
+ * some locales. */
 #include "duration.h"
 
 #include <stddef.h>
@@ -22,7 +22,7 @@ static const struct unit {
 	{"hour", 3600000}, {"d", 86400000}, {"day", 86400000},
 };
 
-/* "min" and "mins" are the same. 0: there is no such unit. */
+/* Returns 0 for an unknown unit. Plurals such as "mins" are accepted. */
 static uint64_t unit_ms(const char *name, size_t length)
 {
 	for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
@@ -47,8 +47,8 @@ bool rlk_digits(const char **text, uint64_t *number)
 	return fits;
 }
 
-/* The digits behind the point in billionths. What lies below still counts as
- * one more: a time that is not 0 must not become 0. */
+/* Parse the digits after the decimal point as billionths. The result is rounded up, because a
+ * nonzero duration must not become 0. */
 static uint64_t read_billionths(const char **text)
 {
 	uint64_t billionths = 0;
@@ -62,7 +62,7 @@ static uint64_t read_billionths(const char **text)
 	return billionths + below;
 }
 
-/* "30s" or "1.5 h": a number and its unit. */
+/* A number and its unit, such as "30s" or "1.5 h". */
 struct part {
 	uint64_t whole;
 	uint64_t billionths;
@@ -91,7 +91,7 @@ static bool read_part(const char **text, struct part *part)
 	return digits && part->unit_ms != 0;
 }
 
-/* False if it is more than @max_ms. */
+/* Add @part to *@ms. Returns false if the sum exceeds @max_ms. */
 static bool add_part(const struct part *part, uint64_t max_ms, uint64_t *ms)
 {
 	if (part->whole > max_ms / part->unit_ms) {
@@ -102,7 +102,8 @@ static bool add_part(const struct part *part, uint64_t max_ms, uint64_t *ms)
 	return *ms <= max_ms;
 }
 
-/* Each unit is smaller than the one before: "1m1m" is a slip, and so is the "30" of "1m30". */
+/* Each unit must be smaller than the previous one. "1m1m" is rejected as a likely typo, and so is
+ * "1m30". */
 const char *rlk_duration(const char *text, uint64_t max_ms, uint64_t *ms)
 {
 	const char *at = text;

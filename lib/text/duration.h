@@ -1,14 +1,14 @@
-/* duration.h - durations as people write them; pure. */
+/* duration.h - parses durations such as "1m30s". */
 #ifndef RLK_DURATION_H
 #define RLK_DURATION_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Returns NULL and sets @ms, or returns what is wrong with @text. */
+/* Parse @text into *@ms. Returns NULL, or an error message. */
 const char *rlk_duration(const char *text, uint64_t max_ms, uint64_t *ms);
 
-/* Read all digits; false if they overflow. Moves *text behind the last. */
+/* Parse a run of digits, and advance *@text past it. Returns false on overflow. */
 bool rlk_digits(const char **text, uint64_t *number);
 
 #endif

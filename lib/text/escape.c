@@ -1,13 +1,13 @@
-/* escape.c - makes text from users fit for a message.
+/* escape.c - makes user input safe to include in a message.
  *
  * A control character could forge a line of a log or drive a terminal. A URL that was given in
- * place of a file name may have a password. */
+ * place of a file name may contain a password. */
 #include "escape.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* C0, DEL, C1, and the line and paragraph separators of Unicode. */
+/* The control characters are C0, DEL, C1, and the line and paragraph separators of Unicode. */
 size_t rlk_control_length(const char *at, size_t left)
 {
 	const unsigned char *byte = (const unsigned char *)at;
@@ -21,7 +21,7 @@ size_t rlk_control_length(const char *at, size_t left)
 	return byte[0] < ' ' || byte[0] == 127;
 }
 
-/* Returns how many of the @length bytes had room. */
+/* Returns how many of the @length bytes fit into @out. */
 static size_t escape(char *out, size_t size, const char *text, size_t length)
 {
 	size_t used = 0, control = 0, i;
@@ -48,13 +48,13 @@ void rlk_escape(char *out, size_t size, const char *text)
 	escape(out, size, text, strlen(text));
 }
 
-/* The colon after which @path may have a password, or NULL. Node.js and Go make paths absolute,
- * which turns redis://host into /folder/redis:/host, or into C:\folder\redis:\host. */
+/* Returns the colon after which @path may contain a password, or NULL. Node.js and Go make paths
+ * absolute, which turns redis://host into /folder/redis:/host, or into C:\folder\redis:\host. */
 static const char *find_url_colon(const char *path)
 {
 	const char *colon = strchr(path, ':');
 
-	/* A Windows drive, with or without a slash in front. */
+	/* Skip a Windows drive letter, with or without a leading slash. */
 	if (colon != NULL && colon - path == (path[0] == '/' ? 2 : 1) &&
 	    (colon[1] == '/' || colon[1] == '\\')) {
 		colon = strchr(colon + 1, ':');

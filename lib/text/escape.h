@@ -1,20 +1,21 @@
-/* escape.h - makes text from users fit for a message; pure. */
+/* escape.h - makes user input safe to include in a message. */
 #ifndef RLK_TEXT_ESCAPE_H
 #define RLK_TEXT_ESCAPE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#define RLK_PATH_SHOWN_MAX 512 /* Bytes, with the NUL. */
+#define RLK_PATH_SHOWN_MAX 512 /* In bytes, including the NUL. */
 
-/* The length of the control character that begins at @at, or 0. @left is above 0. */
+/* Returns the length of the control character at @at, or 0 if there is none. @left is the number of
+ * remaining bytes, and must not be 0. */
 size_t rlk_control_length(const char *at, size_t left);
 
-/* Copy @text, with \xNN for each byte of a control character. It is cut to fit. Backslashes stay
- * as they are, so escaping twice does no harm. */
+/* Copy @text, with \xNN for each byte of a control character. The copy is truncated to fit.
+ * Backslashes stay as they are, so escaping twice does no harm. */
 void rlk_escape(char *out, size_t size, const char *text);
 
-/* Does @path look like a URL, or like user:password@host? */
+/* Returns true if @path looks like a URL, or like user:password@host. */
 bool rlk_path_is_url(const char *path);
 
 /* Write @path for a message: escaped, shortened, and without the password if it is a URL. Returns

@@ -1,4 +1,4 @@
-/* eviction.h - which values of maxmemory-policy let a server delete locks; pure. */
+/* eviction.h - which values of maxmemory-policy let a server delete locks. */
 #ifndef RLK_EVICTION_H
 #define RLK_EVICTION_H
 

@@ -1,8 +1,8 @@
 /* file.c - reads a file, and converts its text to plain UTF-8.
  *
- * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and line ends are of
- * four kinds. A program that passes such bytes on looks for a server whose name has invisible
- * characters. */
+ * Windows programs write a byte-order mark, PowerShell's '>' writes UTF-16, and there are several
+ * kinds of line endings. Without conversion, the client would look up a host name that contains
+ * invisible characters. */
 #include "file.h"
 
 #include <errno.h>
@@ -24,15 +24,15 @@ ssize_t rlk_file_read(int fd, char *bytes, size_t size)
 	return got < 0 ? -1 : (ssize_t)used;
 }
 
-/* ---- Encodings and line ends ----------------------------------------------------------------- */
+/* ---- Encodings and line endings -------------------------------------------------------------- */
 
 struct coding {
-	size_t unit; /* Bytes: 1 for UTF-8, or another one that has ASCII in it. */
-	bool little; /* The low byte comes first. */
-	size_t mark; /* Bytes of its byte-order mark. */
+	size_t unit; /* Bytes per code unit: 1 for UTF-8 and other supersets of ASCII. */
+	bool little; /* True if little-endian. */
+	size_t mark; /* The length of the byte-order mark. */
 };
 
-/* The longest marks first: one of UTF-32 begins like one of UTF-16. */
+/* The longest marks come first, because the mark of UTF-32LE begins with that of UTF-16LE. */
 static const struct {
 	const char *mark;
 	struct coding coding;
@@ -42,7 +42,8 @@ static const struct {
 	{"\xfe\xff", {2, false, 2}},
 };
 
-/* Without a mark the zeros tell, as the first character is one of ASCII. */
+/* Without a byte-order mark, assume that the first character is ASCII, and infer the encoding from
+ * its zero bytes. */
 static struct coding guess(const char *bytes, size_t length)
 {
 	bool zero[4] = {false};
@@ -94,7 +95,8 @@ static char *put_utf8(char *to, uint32_t point)
 	return to;
 }
 
-/* Into UTF-8, which takes at most three bytes for two, and four for four. */
+/* Convert to UTF-8, which takes at most three bytes for a two-byte unit, and four for a four-byte
+ * unit. Returns the end of the output. */
 static char *decode(char *to, const char *bytes, size_t length, const struct coding *coding)
 {
 	uint32_t high = 0;
@@ -114,7 +116,7 @@ static char *decode(char *to, const char *bytes, size_t length, const struct cod
 	return to;
 }
 
-/* CR LF, CR alone, and the line ends of Unicode. */
+/* Replace CR LF, a lone CR, and Unicode's line and paragraph separators with '\n'. */
 static void end_lines(char *text)
 {
 	char *to = text;

@@ -5,12 +5,13 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* Read up to the end, or up to @size. Returns how many bytes, or -1 with errno. */
+/* Read until the end of the file, but at most @size bytes. Returns the number of bytes, or -1 with
+ * errno set. */
 ssize_t rlk_file_read(int fd, char *bytes, size_t size);
 
-/* A copy in UTF-8 without a byte-order mark, whose lines end in '\n' alone; to be freed. From
- * UTF-8, UTF-16 and UTF-32; other bytes stay as they are. NULL: it is no text, or there is no
- * memory. */
+/* Convert UTF-8, UTF-16 or UTF-32 to UTF-8 with '\n' line endings and no byte-order mark. Other
+ * encodings are left unchanged. Returns a string that the caller must free, or NULL if the text
+ * contains a NUL character or memory runs out. */
 char *rlk_file_normalize(const char *bytes, size_t length);
 
 #endif

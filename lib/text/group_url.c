@@ -1,7 +1,7 @@
 /* group_url.c - recognizes URLs that are meant for Sentinel or a Cluster, even invalid ones.
  *
- * Other clients' spellings are answered with ours, and never accepted: they disagree on whose
- * password precedes the '@', and on whether the path is a name or a database. */
+ * The URL formats of other clients are rejected with advice on ours, because those clients disagree
+ * on whose password precedes the '@', and on whether the path is a name or a database. */
 #include "group_url.h"
 
 #include <string.h>
@@ -17,7 +17,7 @@
 /* Following the advice must not turn TLS off. */
 #define ADVICE(text, part, use) (wants_tls(text) ? part use("rediss") : part use("redis"))
 
-/* Finds @word in any case, if it begins within the first @length bytes. */
+/* Finds @word case-insensitively, if it begins within the first @length bytes. */
 static const char *find(const char *text, size_t length, const char *word)
 {
 	for (size_t i = 0; i < length; i++) {
@@ -54,9 +54,10 @@ const char *rlk_password_parameter(const char *text)
 	return at != NULL ? at + strlen(name) : NULL;
 }
 
-/* ---- Other clients' spellings ---------------------------------------------------------------- */
+/* ---- The URL formats of other clients -------------------------------------------------------- */
 
-/* @starts ends with NULL. */
+/* Returns true if a parameter in @text begins with a string of the NULL-terminated array
+ * @starts. */
 static bool has_parameter(const char *text, const char *const *starts)
 {
 	while ((text = strpbrk(text, "?&,;")) != NULL) {

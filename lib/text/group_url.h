@@ -5,20 +5,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* For messages. Each follows "redis" or "rediss". */
+/* The forms of URL that messages suggest. Each follows "redis" or "rediss". */
 #define RLK_SENTINEL_FORM "+sentinel://HOST,HOST,HOST/NAME"
 #define RLK_CLUSTER_FORM "+cluster://HOST:PORT"
 
-/* No piece of such a URL is ever shown, since it may be part of a password. */
+/* This message quotes no piece of the URL, since any piece may be part of a password. */
 #define RLK_GROUP_URL_TORN                                                                         \
 	"a Sentinel or Cluster URL seems to be split at a comma or space: keep it in one piece, "  \
 	"without spaces or a final comma, and begin any other node with redis://"
 
-/* The length of a scheme such as "redis+cluster" or "sentinel" at @text, up to its colon; or 0. */
+/* Returns the length of a scheme such as "redis+cluster" or "sentinel" at @text, without its colon,
+ * or 0 if there is none. */
 size_t rlk_group_scheme(const char *text);
-/* Is it a group's URL that a comma could continue, because it ends in a host or in credentials? */
+/* Returns true if @url is a group's URL that a comma could continue, because it ends in a host or
+ * in credentials. */
 bool rlk_group_url_is_open(const char *url);
-/* Where the value of the first parameter such as sentinel_password begins, or NULL. */
+/* Returns the start of the value of the first password parameter, such as sentinel_password, or
+ * NULL. */
 const char *rlk_password_parameter(const char *text);
 
 /* These return a message with the form of URL to use, or NULL. They never quote @text, which is

@@ -1,6 +1,7 @@
-/* idna.c - host names with letters beyond ASCII, as DNS wants them: each label with such letters
- * becomes "xn--" and its Punycode (RFC 3492). Letters are taken as they are written: upper case is
- * not folded, and accents are not composed. */
+/* idna.c - converts internationalized host names to ASCII for DNS.
+ *
+ * Each label with non-ASCII characters becomes "xn--" followed by its Punycode (RFC 3492). There is
+ * no case folding or Unicode normalization. */
 #include "idna.h"
 
 #include <stdint.h>
@@ -12,7 +13,7 @@
 enum { BASE = 36, T_MIN = 1, T_MAX = 26, SKEW = 38, DAMP = 700, FIRST_BIAS = 72, FIRST_N = 128 };
 
 struct text {
-	char *at, *end; /* One byte before the end is kept for the NUL. */
+	char *at, *end; /* The last byte is reserved for the NUL. */
 	bool full;
 };
 
@@ -27,7 +28,7 @@ static void put(struct text *out, char c)
 
 /* ---- UTF-8 ----------------------------------------------------------------------------------- */
 
-/* The letter at *@text, which moves on behind it. False: there is no valid one. */
+/* Decode the code point at *@text, and advance past it. Returns false if it is invalid. */
 static bool next_letter(const char **text, uint32_t *letter)
 {
 	static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
@@ -45,7 +46,7 @@ static bool next_letter(const char **text, uint32_t *letter)
 	*letter = more == 0 ? at[0] : at[0] & (0x3fU >> more);
 	for (i = 1; i <= more; i++) {
 		if ((at[i] & 0xc0) != 0x80) {
-			return false; /* The NUL ends up here, too. */
+			return false; /* This also catches the terminating NUL. */
 		}
 		*letter = *letter << 6 | (at[i] & 0x3f);
 	}
@@ -54,7 +55,7 @@ static bool next_letter(const char **text, uint32_t *letter)
 	       (*letter < 0xd800 || *letter > 0xdfff);
 }
 
-/* Some scripts write other dots between labels. */
+/* Some writing systems separate labels with other dots. */
 static bool is_dot(uint32_t letter)
 {
 	return letter == '.' || letter == 0x3002 || letter == 0xff0e || letter == 0xff61;
@@ -67,7 +68,7 @@ static char digit(uint32_t value)
 	return "abcdefghijklmnopqrstuvwxyz0123456789"[value];
 }
 
-/* How far the numbers that follow are likely to go. */
+/* The bias adaptation function of RFC 3492. */
 static uint32_t next_bias(uint32_t delta, uint32_t count, bool first)
 {
 	uint32_t bias = 0;
@@ -107,9 +108,9 @@ static uint32_t least_from(const uint32_t *letters, uint32_t count, uint32_t fro
 	return least;
 }
 
-/* The letters beyond ASCII, from the lowest to the highest: each as the distance from the one
- * before it, counted over all places where it could stand. At most 256 of them below 2^21: no
- * overflow. */
+/* Encode the non-ASCII code points in ascending order, each as a delta that combines its value and
+ * its position. This cannot overflow, because there are at most 256 code points, each below
+ * 2^21. */
 static void put_beyond(struct text *out, const uint32_t *letters, uint32_t count, uint32_t plain)
 {
 	uint32_t n = FIRST_N, delta = 0, bias = FIRST_BIAS, done = plain, next, i;

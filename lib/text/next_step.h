@@ -1,4 +1,4 @@
-/* next_step.h - what to do about the error of a node; pure. */
+/* next_step.h - what to do about the error of a node. */
 #ifndef RLK_TEXT_NEXT_STEP_H
 #define RLK_TEXT_NEXT_STEP_H
 

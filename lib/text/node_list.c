@@ -1,7 +1,8 @@
-/* node_list.c - reads lists of node URLs, as people and programs write them.
+/* node_list.c - parses lists of node URLs in the formats that people and programs write.
  *
  * Nothing that may be a node is skipped silently: a client that asks fewer nodes than the others
- * has another quorum, and then two clients may hold one lock. Error messages never show a password.
+ * has a different quorum, so two clients could hold the same lock. Error messages never show a
+ * password.
  *
  * node_list_scan.c finds the URLs within a line. */
 #include "node_list.h"
@@ -22,8 +23,8 @@
 
 /* ---- Showing a URL without its password ------------------------------------------------------ */
 
-/* A URL that is shown is often malformed: that is why it is shown. So nothing is trusted to stand
- * where a URL has it, and only what looks like a host, a port or a number is let through. */
+/* A URL in an error message is often malformed, so its password could be anywhere. Therefore, only
+ * the parts that look like a host, a port or a number are shown. */
 
 #define DIGITS "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -38,21 +39,21 @@ static size_t address_length(const char *text)
 	}
 	size_t port = text[length] == ':' ? strspn(text + length + 1, DIGITS) : 0;
 	const char *behind = text + length + 1 + port;
-	/* A longer number is no port, but perhaps the password of "redis://user:password". */
+	/* A longer number is not a port, and may be the password in "redis://user:password". */
 	return port > 0 && port <= 5 && (*behind == '\0' || *behind == '/')
 		       ? (size_t)(behind - text)
 		       : length;
 }
 
-/* "/0", a colon without a port, or nothing. */
+/* Returns true if @path is a database such as "/0", a colon without a port, or empty. */
 static bool is_harmless(const char *path)
 {
 	return strcmp(path, ":") == 0 || *path == '\0' ||
 	       (*path == '/' && path[1 + strspn(path + 1, DIGITS)] == '\0');
 }
 
-/* Is the word at @host perhaps a password, or the end of one? It is in "password%40host", in
- * "password:host:port" and in "host?password=pass@word". */
+/* Returns true if the word at @host may be a password or the end of one, as in "password%40host",
+ * "password:host:port" and "host?password=pass@word". */
 static bool may_be_password(const char *url, const char *host, size_t length)
 {
 	const char *rest = host + length;
@@ -65,7 +66,7 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 {
 	size_t scheme = rlk_group_scheme(url);
 	if (scheme > 0) {
-		/* If it was torn before its '@', the credentials look like hosts. */
+		/* If the URL was split before its '@', the credentials look like hosts. */
 		snprintf(shown, size, "%.*s://***", (int)scheme, url);
 		return true;
 	}
@@ -92,12 +93,12 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 
 struct reader {
 	struct rlk_node_list *list;
-	unsigned line;	    /* 0: not from a file. */
+	unsigned line;	    /* 0 if the text is not from a file. */
 	bool named;	    /* "REDLOCK_NODES=" was read. */
-	size_t count_first; /* Nodes that were there before. */
+	size_t count_first; /* The length of the list before this text was added. */
 };
 
-/* JSON may have each '/' behind a '\'; no URL has a '\'. */
+/* JSON may escape each '/' with a '\'. A valid URL never contains a '\'. */
 static void unescape(char *url)
 {
 	char *to = url;
@@ -126,8 +127,8 @@ __attribute__((format(printf, 2, 3))) static const char *complain(struct reader 
 	return wrong;
 }
 
-/* "redis://a,b" and "redis://a|b" are two nodes, of which one would be left out. A password may
- * have such a sign. */
+/* Detects "redis://a,b" and "redis://a|b", where one of two nodes would be omitted. A password may
+ * contain those separators. */
 static bool has_two_hosts(const char *url)
 {
 	const char *place = strstr(url, "://") + 3;
@@ -147,7 +148,7 @@ bool rlk_node_list_ends_in_group(const struct rlk_node_list *list)
 	return list->count > 0 && rlk_group_scheme(list->urls[list->count - 1]) > 0;
 }
 
-/* Where the '|' is; list->count: there is none. */
+/* Returns the index of the '|', or list->count if there is none. */
 static size_t find_bar(const struct rlk_node_list *list)
 {
 	size_t at = 0;
@@ -232,8 +233,8 @@ static const char *add_url(struct reader *reader, const char *text, size_t lengt
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
-/* Behind "@name=", "@name:" or "\"@name\":" on this line; NULL if they are not there, in front of
- * all URLs. */
+/* Returns the text after "@name=", "@name:" or "\"@name\":" in @line, or NULL unless one of these
+ * precedes the first URL. */
 static const char *behind_name(const char *line, const char *name)
 {
 	const char *urls = strstr(line, "://");
@@ -254,14 +255,14 @@ static size_t word_length(const char *text)
 	return strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_");
 }
 
-/* The name of a member of a JSON object, behind its first quote. */
+/* Returns true if @text, which follows an opening quote, is the name of a JSON object's member. */
 static bool is_member(const char *text)
 {
 	size_t length = word_length(text);
 	return length > 0 && strncmp(text + length, "\":", 2) == 0;
 }
 
-/* Has the JSON list that began behind @from ended in front of @to? */
+/* Returns true if every JSON array that is opened after @from is closed before @to. */
 static bool is_closed(const char *from, const char *to)
 {
 	int open = 0;
@@ -271,14 +272,14 @@ static bool is_closed(const char *from, const char *to)
 	return open == 0;
 }
 
-/* The "```sh" around a list that was copied from a document. */
+/* Returns true for a Markdown code fence such as "```sh", which was copied along with the list. */
 static bool is_fence(const char *line)
 {
 	line += strspn(line, " \t");
 	return strncmp(line, "```", 3) == 0 && line[3 + word_length(line + 3)] == '\0';
 }
 
-/* "NAME=value" and "\"name\": value" of an environment file or a JSON object: not about nodes. */
+/* Returns true for another variable of an environment file, or another member of a JSON object. */
 static bool is_other(const char *line)
 {
 	line += strspn(line, " \t{,");
@@ -287,7 +288,7 @@ static bool is_other(const char *line)
 			    : word_length(line) > 0 && line[word_length(line)] == '=';
 }
 
-/* Up to the end, a comment, or the next member of a JSON object. */
+/* Add the URLs up to the end of the line, a comment, or the next member of a JSON object. */
 static const char *add_urls(struct reader *reader, const char *from)
 {
 	const char *wrong = NULL;
@@ -324,7 +325,7 @@ static const char *add_line(struct reader *reader, const char *line)
 	return add_urls(reader, at != NULL ? at : line);
 }
 
-/* @line: the number of the first line, or 0 if the text is not from a file. */
+/* @line is the number of the first line, or 0 if the text is not from a file. */
 static const char *add_text(struct rlk_node_list *list, const char *bytes, size_t length,
 			    unsigned line)
 {
@@ -378,7 +379,8 @@ const char *rlk_node_list_end(struct rlk_node_list *list)
 	return complain(&reader, list->unfinished ? RLK_GROUP_URL_TORN : BOTH_SIDES);
 }
 
-/* The place of the node of that number, which counts from 1; list->count: there is none. */
+/* Returns the index of node @number, which counts from 1, or list->count if there is no such
+ * node. */
 static size_t find_node(const struct rlk_node_list *list, size_t number)
 {
 	size_t bar = find_bar(list);
@@ -403,7 +405,7 @@ void rlk_node_list_explain(const struct rlk_node_list *list, const char *refusal
 	if (list->lines[at] > 0) {
 		snprintf(line, sizeof line, "line %u: ", list->lines[at]);
 	}
-	/* What follows a password may be the rest of it. */
+	/* An entry that follows a password parameter may be the rest of that password. */
 	if (at == 0 || rlk_password_parameter(list->urls[at - 1]) == NULL) {
 		rlk_hide_password(url, sizeof url, list->urls[at]);
 	}
@@ -423,7 +425,7 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
-#define FILE_MAX_BYTES 1000000 /* A longer one was named by mistake. */
+#define FILE_MAX_BYTES 1000000 /* A longer file must be the wrong one. */
 
 static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssize_t length)
 {

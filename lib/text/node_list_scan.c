@@ -6,7 +6,7 @@
 
 #include "group_url.h"
 
-/* What stands between two URLs, but for blanks and quotes. */
+/* The characters that can separate URLs, besides whitespace and quotes. */
 #define BETWEEN ",;\\()[]{}"
 
 /* ---- Characters ------------------------------------------------------------------------------ */
@@ -71,7 +71,7 @@ static const char *skip_between(struct rlk_node_scan *scan, const char *at)
 	}
 }
 
-/* Does a URL come next, be it in the next list? */
+/* Returns true if a URL comes next, possibly after a "|". */
 static bool is_before_url(const char *at)
 {
 	struct rlk_node_scan ignored = {0};
@@ -82,9 +82,9 @@ static bool is_before_url(const char *at)
 	return rlk_starts_url(at);
 }
 
-/* A comma or "|" ends a URL only in front of the next one or at the end. Any other
- * belongs to the URL, a password perhaps, which then must not be torn apart:
- * the pieces would be shown in error messages as if they were hosts. */
+/* A comma or "|" terminates a URL only before whitespace, the next URL or the end of the text.
+ * Elsewhere it belongs to the URL, perhaps to its password, whose pieces would otherwise appear in
+ * error messages as if they were hosts. */
 static bool ends_url(const char *text)
 {
 	if (strchr(",;|\\", *text) == NULL) {
@@ -94,8 +94,8 @@ static bool ends_url(const char *text)
 	return *rest == '\0' || rlk_blank_at(rest) > 0 || is_before_url(rest);
 }
 
-/* Does the text end in a closing bracket that it has not opened, as in "[redis://a]", unlike
- * "//[::1]"? */
+/* Returns true if @text ends in an unmatched closing bracket, as the URL in "[redis://a]" does, but
+ * "//[::1]" does not. */
 static bool ends_in_half(const char *text, size_t length)
 {
 	static const char pairs[][2] = {{'(', ')'}, {'[', ']'}, {'{', '}'}};
@@ -140,7 +140,8 @@ static size_t url_length(const struct rlk_node_scan *scan, const char *text)
 	return trim_end(text, length);
 }
 
-/* "- redis://a", "1. redis://b" and lines that are drawn are how people write lists. */
+/* Returns true for a list marker, as in "- redis://a" or "1. redis://b", and for a rule such as
+ * "-----". */
 static bool is_ornament(const char *text, size_t length)
 {
 	size_t digits = strspn(text, "0123456789");

@@ -23,7 +23,7 @@
 	.words = {a, b, c}, .not_a_word = "expected " a ", " b " or " c,                           \
 	.quoted_words = "'" a "', '" b "' or '" c "'",
 
-/* For the generator only. */
+/* Only tools/generate/generate_options.py uses these attributes. */
 #define DOC(text)
 #define PYTHON(text)
 #define NODEJS(text)

@@ -1,5 +1,4 @@
-/* percent.c - any text as one word of printable ASCII: what is not plain is written as %XX; pure.
- */
+/* percent.c - percent-encoding, which turns any text into one word of printable ASCII. */
 #include "percent.h"
 
 #include <stdbool.h>

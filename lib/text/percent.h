@@ -1,14 +1,15 @@
-/* percent.h - any text as one word of printable ASCII: what is not plain is written as %XX; pure.
- */
+/* percent.h - percent-encoding, which turns any text into one word of printable ASCII. */
 #ifndef RLK_PERCENT_H
 #define RLK_PERCENT_H
 
 #include <stddef.h>
 
-/* Write the first @most bytes of @text, with letters, digits and the characters of @plain as they
- * are. Each byte takes three at most, and there is a NUL behind them. Returns where that is. */
+/* Encode up to @max_len bytes of @text, leaving letters, digits and the characters in @plain
+ * unchanged. @at needs three bytes for each input byte, plus a NUL. Returns a pointer to that
+ * NUL. */
 char *rlk_percent_write(char *at, const char *text, size_t most, const char *plain);
-/* Read what stands in front of @end, as far as it fits into @size with a NUL. */
+/* Decode the bytes between @from and @end into @text, truncated to @size bytes including the
+ * NUL. */
 void rlk_percent_read(const char *from, const char *end, char *text, size_t size);
 
 #endif

@@ -1,19 +1,19 @@
-/* resource_name.h - which names a lock may have; pure. */
+/* resource_name.h - which names a lock may have. */
 #ifndef RLK_TEXT_RESOURCE_NAME_H
 #define RLK_TEXT_RESOURCE_NAME_H
 
 #include <stddef.h>
 #include <string.h>
 
-#define RLK_RESOURCE_MAX 65536 /* Bytes. */
+#define RLK_RESOURCE_MAX 65536 /* The maximum length of a name, in bytes. */
 
-/* The helper keys of a lock are its key with these endings. */
+/* The helper keys of a lock are its key with these suffixes. */
 #define RLK_FENCE_SUFFIX ":fence"
 #define RLK_LINE_ON_SUFFIX ":line:on"
 #define RLK_READERS_SUFFIX ":readers"
 #define RLK_RESERVED_SUFFIXES RLK_FENCE_SUFFIX ", " RLK_LINE_ON_SUFFIX " or " RLK_READERS_SUFFIX
 
-/* The ending by which @key could be a helper key of another lock, or NULL. */
+/* Returns the suffix that makes @key look like a helper key of another lock, or NULL. */
 static inline const char *rlk_reserved_suffix(const void *key, size_t len)
 {
 	static const char *const reserved[] = {RLK_FENCE_SUFFIX, RLK_LINE_ON_SUFFIX,

@@ -2,8 +2,8 @@
 #ifndef RLK_TEXT_RESTART_ADVICE_H
 #define RLK_TEXT_RESTART_ADVICE_H
 
-/* It is conditional because a client cannot tell dead nodes from nodes that still grant locks to
- * other clients. */
+/* The advice is conditional because a client cannot tell dead nodes from nodes that still grant
+ * locks to other clients. */
 #define RLK_RESTART_ADVICE                                                                         \
 	"if the old nodes are gone for good, restart this process with only the new ones"
 

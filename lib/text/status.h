@@ -8,7 +8,7 @@
  * The arguments may point into @error. Returns @status. */
 int rlk_error(struct redlock_error *error, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-/* As rlk_error(), with the text of redlock_strerror(). */
+/* Like rlk_error(), with the text of redlock_strerror(). */
 int rlk_error_of_status(struct redlock_error *error, int status);
 
 /* Like redlock_strerror(), for a lease that is known to have existed. */

@@ -1,4 +1,4 @@
-/* words.h - options that are one of a few words, and texts of several lines; pure. */
+/* words.h - finds a word in an array, or a line in a text. */
 #ifndef RLK_WORDS_H
 #define RLK_WORDS_H
 
@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <string.h>
 
-/* The index of @word among @words, of which the last one is NULL. -1: it is none of them. @compare:
- * strcmp() or strcasecmp(). */
+/* Returns the index of @word in the NULL-terminated array @words, or -1 if it is not found.
+ * @compare is strcmp() or strcasecmp(). */
 static inline int rlk_word_find(const char *const *words, const char *word,
 				int (*compare)(const char *, const char *))
 {
@@ -19,7 +19,7 @@ static inline int rlk_word_find(const char *const *words, const char *word,
 	return words[i] != NULL ? i : -1;
 }
 
-/* Is this a whole line of @text? */
+/* Returns true if the @len bytes at @line equal a whole line of @text. */
 static inline bool rlk_has_line(const char *text, const char *line, size_t len)
 {
 	while (*text != '\0') {
