@@ -11,44 +11,45 @@
 #include "validity.h"
 #include "votes.h"
 
-/* ---- The time that a round has --------------------------------------------------------------- */
+/* ---- The deadline of a round ----------------------------------------------------------------- */
 
-/* Validity: a lease with less left than this is not worth having. */
-static uint64_t least_us(const struct rlk_lock *lock)
+/* Returns the minimum validity that a new lease must have left. */
+static uint64_t min_validity_us(const struct rlk_lock *lock)
 {
 	uint64_t percent = lock->cluster->config.min_validity_percent;
 
 	return rlk_us(lock->config.ttl_ms) / 100 * percent;
 }
 
-/* A lease that was handed over is ours only if that was settled before its end: other clients may
- * have had it since. */
+/* A handover counts only if its round is decided before the old lease expires, because other
+ * clients may have held the lock since then. */
 static bool is_too_late_to_inherit(const struct rlk_lock *lock, uint64_t now_us)
 {
 	return lock->acquiring.inherited_until_us != 0 &&
 	       now_us >= lock->acquiring.inherited_until_us;
 }
 
-/* Does the deadline of the wait cut this attempt short? The first attempt, with its repeats, is
- * always finished. */
+/* Returns true if the deadline of the wait also applies to this attempt. The first attempt,
+ * including its repeats, always runs to completion. */
 static bool ends_with_wait(const struct rlk_lock *lock)
 {
 	return lock->acquiring.deadline_us != 0 && lock->acquiring.retries;
 }
 
-/* Has the wait ended, or the lease that was handed over? Then healthy nodes may not have had time
- * to answer. */
+/* Returns true if the wait has timed out, or the lease that was handed over has expired. In both
+ * cases, healthy nodes may not have had time to answer. */
 static bool ends_too_early(const struct rlk_lock *lock, uint64_t now_us)
 {
 	return (ends_with_wait(lock) && now_us >= lock->acquiring.deadline_us) ||
 	       is_too_late_to_inherit(lock, now_us);
 }
 
-/* The attempt cannot win any more after this, if its requests left at @left_us without delay. */
-static inline uint64_t latest_us(const struct rlk_lock *lock, uint64_t left_us)
+/* Returns the time after which the attempt can no longer win, assuming that its requests were sent
+ * without delay at @sent_us. */
+static inline uint64_t latest_us(const struct rlk_lock *lock, uint64_t sent_us)
 {
 	uint64_t valid_us =
-		rlk_valid_until_us(left_us, lock->config.ttl_ms, lock->cluster->config.drift_ppm);
+		rlk_valid_until_us(sent_us, lock->config.ttl_ms, lock->cluster->config.drift_ppm);
 
 	if (lock->acquiring.inherited_until_us != 0 &&
 	    lock->acquiring.inherited_until_us < valid_us) {
@@ -56,7 +57,7 @@ static inline uint64_t latest_us(const struct rlk_lock *lock, uint64_t left_us)
 	}
 	return ends_with_wait(lock) && lock->acquiring.deadline_us < valid_us
 		       ? lock->acquiring.deadline_us
-		       : valid_us - least_us(lock);
+		       : valid_us - min_validity_us(lock);
 }
 
 /* ---- Ask all nodes --------------------------------------------------------------------------- */
@@ -70,7 +71,7 @@ static struct rlk_step ask(struct rlk_lock *lock, uint32_t nodes, enum rlk_op op
 	return rlk_acquire_decide(lock);
 }
 
-/* The others have the whole node timeout from now on, however long the probe has taken. */
+/* The remaining nodes get the full node timeout, however long the probe has taken. */
 static struct rlk_step ask_the_others(struct rlk_lock *lock)
 {
 	uint32_t others = lock->acquiring.unasked;
@@ -86,7 +87,7 @@ struct rlk_step rlk_acquire_ask(struct rlk_lock *lock, enum rlk_op op)
 	rlk_votes_open(lock, rlk_now(lock->cluster));
 	lock->round.until_us = latest_us(lock, lock->round.start_us);
 	if (lock->cluster->mismatched) {
-		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH); /* No key need be set for that. */
+		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH); /* Fail without setting any key. */
 	}
 	if (lock->acquiring.retries || lock->acquiring.repeats != 0) {
 		rlk_probe_choose(lock);
@@ -119,7 +120,7 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 		}
 		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_HELD, request);
 		break;
-	case RLK_MISSING: /* Handed over, and not there any more. */
+	case RLK_MISSING: /* The key of a lease that was handed over has disappeared. */
 		rlk_votes_note_refusal(lock, node, REDLOCK_VOTE_MISSING, request);
 		break;
 	case RLK_FENCE_LOW:
@@ -132,8 +133,8 @@ void rlk_acquire_heard(struct rlk_lock *lock, unsigned node, const struct rlk_re
 	}
 }
 
-/* Must the lock wait for more votes? Each node tells at log-in which other clients it has seen: see
- * hears_all in cluster.h. */
+/* Returns true if the lock must wait for the remaining votes, because the login of any node may
+ * reveal a client with conflicting settings. See hears_all in cluster.h. */
 static bool waits_for_all(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
@@ -143,29 +144,28 @@ static bool waits_for_all(struct rlk_lock *lock)
 	return cluster->hears_all;
 }
 
-/* ---- Check the validity, or give the keys back ----------------------------------------------- */
+/* ---- Check the validity, or release the keys ------------------------------------------------- */
 
-/* Validity: counted from the start of the round, and judged by the clock as it is now, after the
- * deciding answer. */
+/* The validity counts from the start of the round. It is checked against a fresh reading of the
+ * clock, taken after the deciding answer. */
 static struct rlk_step win(struct rlk_lock *lock)
 {
 	uint64_t now_us = rlk_now(lock->cluster);
 	uint64_t valid_us = rlk_valid_until_us(lock->round.start_us, lock->config.ttl_ms,
 					       lock->cluster->config.drift_ppm);
-	uint64_t least = least_us(lock);
+	uint64_t min_us = min_validity_us(lock);
 
 	if (lock->cluster->mismatched) {
 		return rlk_step(RLK_LOSE, REDLOCK_EMISMATCH);
 	}
 	if (lock->config.max_hold_ms != 0) {
-		uint64_t most_us =
-			rlk_later(lock->round.start_us, rlk_us(lock->config.max_hold_ms));
-		valid_us = most_us < valid_us ? most_us : valid_us;
+		uint64_t max_us = rlk_later(lock->round.start_us, rlk_us(lock->config.max_hold_ms));
+		valid_us = max_us < valid_us ? max_us : valid_us;
 		if (lock->config.max_hold_ms < lock->config.ttl_ms) {
-			least = 0; /* The caller asked for this little. */
+			min_us = 0; /* The caller asked for a short lease. */
 		}
 	}
-	if (rlk_later(now_us, least > RLK_EARLY_US ? least : RLK_EARLY_US) >= valid_us ||
+	if (rlk_later(now_us, min_us > RLK_EARLY_US ? min_us : RLK_EARLY_US) >= valid_us ||
 	    is_too_late_to_inherit(lock, now_us)) {
 		return rlk_step(RLK_LOSE, REDLOCK_EEXPIRED);
 	}
@@ -174,8 +174,8 @@ static struct rlk_step win(struct rlk_lock *lock)
 		lock->round.no |=
 			lock->acquiring.may_notify; /* Their notifications may never come. */
 	} else {
-		lock->name->contended = false; /* Else a client in the queue would have got the
-						* key. */
+		/* If any client had been in the queue, it would have received the key. */
+		lock->name->contended = false;
 	}
 	lock->attempt->lists = lock->round.lists;
 	rlk_fence_won(lock);
@@ -192,14 +192,14 @@ static struct rlk_step lose(struct rlk_lock *lock)
 		return rlk_step(RLK_TRY_OTHER_FENCE, 0);
 	}
 	/* A refusal is reported at once. For an outage the lock waits a moment for the other nodes,
-	 * so that the report has them all. */
+	 * so that the report covers all of them. */
 	if (rlk_round_reason(&lock->round) == RLK_NO_QUORUM && rlk_votes_wait_for_rest(lock)) {
 		return rlk_step(RLK_STAY, 0);
 	}
 	return rlk_step(RLK_LOSE, rlk_retries_came_too_soon(lock) ? REDLOCK_EHELD : status);
 }
 
-/* Can the answers to come still win the round, or change the reason why it is lost? */
+/* Returns true if the outstanding answers can still win the round, or change why it is lost. */
 static bool is_open(const struct rlk_lock *lock)
 {
 	return lock->round.verdict == RLK_VOTING ||
@@ -227,12 +227,13 @@ struct rlk_step rlk_acquire_decide(struct rlk_lock *lock)
 
 struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 {
-	uint64_t left_us = rlk_nodes_flushed_us(lock->cluster, lock->round.start_us);
+	uint64_t sent_us = rlk_nodes_flushed_us(lock->cluster, lock->round.start_us);
 	struct rlk_step step = {RLK_STAY, 0};
 
-	/* A late flush is no outage: the nodes get their time, and win() judges the validity. */
-	if (left_us != lock->round.start_us && lock->round.verdict == RLK_VOTING) {
-		lock->round.until_us = latest_us(lock, left_us);
+	/* If the requests were flushed late, the nodes are not at fault. Give them the full time to
+	 * answer, and let win() check the validity. */
+	if (sent_us != lock->round.start_us && lock->round.verdict == RLK_VOTING) {
+		lock->round.until_us = latest_us(lock, sent_us);
 		rlk_lock_wake_at(lock, RLK_NEVER);
 	}
 	if (lock->acquiring.confirm_until_us != 0 && now_us >= lock->acquiring.confirm_until_us) {
@@ -245,7 +246,7 @@ struct rlk_step rlk_acquire_alarm(struct rlk_lock *lock, uint64_t now_us)
 	}
 	if (step.next == RLK_STAY && now_us >= lock->round.until_us &&
 	    lock->round.verdict != RLK_NO_QUORUM && ends_too_early(lock, now_us)) {
-		/* This attempt was cut short: report the outcome of the one before. */
+		/* This attempt was cut short, so report the outcome of the previous one. */
 		return rlk_step(RLK_LOSE, lock->acquiring.last_status != 0
 						  ? lock->acquiring.last_status
 						  : REDLOCK_EEXPIRED);

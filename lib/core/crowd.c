@@ -134,7 +134,7 @@ uint64_t rlk_crowd_taken(const struct rlk_crowd *crowd)
 	for (i = 0; i < crowd->count; i++) {
 		set |= (uint64_t)is_taken(crowd->slot[i].name) << i;
 	}
-	return set & ~crowd->tried; /* A try may have won a second slot, which it will give back. */
+	return set & ~crowd->tried; /* A try may have won a second slot, which it will release. */
 }
 
 unsigned rlk_crowd_explain(const struct rlk_crowd *crowd, int status, struct rlk_lock *lock)

@@ -1,6 +1,6 @@
-/* early_votes.c - votes of nodes whose restart guard is not over yet.
+/* early_votes.c - votes of nodes whose restart guard has not expired yet.
  *
- * The guard counts from born, which is the first log-in of any client. The server may have run for
+ * The guard counts from born, which is the first login of any client. The server may have run for
  * much longer than that:
  *
  *   process starts        longest lease later
@@ -8,13 +8,14 @@
  *                                   |----------------------------|
  *        |       young         |    |           early            |     ordinary votes
  *
- * Once it is no longer *young*, it cannot have forgotten a lease in a restart (history.c). But it
- * may have been put behind the address a moment ago, and no new client can tell. So until its guard
- * is over, its vote is *early*: it counts only if all nodes of the list say yes. Another client's
- * lease stands on a majority, so one of them refuses, unless a majority was replaced.
+ * Once the server is no longer *young*, it cannot have forgotten a lease in a restart (history.c).
+ * But it may have been put behind the address a moment ago, and no new client can tell. So until
+ * its guard expires, its vote is *early*: it counts only if all nodes of the list grant the lock.
+ * Another client's lease has keys on a majority, so at least one node refuses, unless a majority
+ * was replaced.
  *
- * A vote for a new lease stays early even if the guard ends before the round does. The node may
- * have restarted since it voted, unnoticed by us, and the holder whom it had forgotten may have set
+ * A vote for a new lease stays early even if the guard expires during the round. The node may have
+ * restarted since it voted, without our noticing, and the holder whom it had forgotten may have set
  * its key there again and renewed its lease. A lease that is valid has no such rival, so its votes
  * are judged by the present time.
  *
@@ -25,15 +26,15 @@
 
 #include "cluster.h"
 
-/* The state of a client's nodes, as sets. */
+/* The state of a client's nodes, as bit sets. */
 struct nodes {
 	uint32_t guarded, young;
-	uint32_t ordinary; /* Their guard is known to be over. */
-	uint32_t absent;   /* They cannot vote, whatever their age. */
+	uint32_t ordinary; /* Nodes whose guard is known to have expired. */
+	uint32_t absent;   /* Nodes that cannot vote, regardless of their age. */
 	uint32_t local;
 };
 
-static struct nodes look_at(const struct rlk_cluster *cluster, uint64_t now_us)
+static struct nodes classify_nodes(const struct rlk_cluster *cluster, uint64_t now_us)
 {
 	struct nodes nodes = {0};
 	unsigned i;
@@ -52,7 +53,7 @@ static struct nodes look_at(const struct rlk_cluster *cluster, uint64_t now_us)
 	return nodes;
 }
 
-/* The nodes of all lists that have no majority of ordinary votes. */
+/* Returns the nodes of every list that has no majority of ordinary votes. */
 static uint32_t find_needed(const struct rlk_lists *lists, const struct nodes *nodes)
 {
 	uint32_t needed = 0;
@@ -66,7 +67,7 @@ static uint32_t find_needed(const struct rlk_lists *lists, const struct nodes *n
 	return needed;
 }
 
-/* The nodes that are a whole list, and on another machine. */
+/* Returns the remote nodes that are the only node of a list. */
 static uint32_t find_alone(const struct rlk_lists *lists, const struct nodes *nodes)
 {
 	uint32_t alone = 0;
@@ -81,7 +82,7 @@ static uint32_t find_alone(const struct rlk_lists *lists, const struct nodes *no
 uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us)
 {
 	const struct rlk_cluster *cluster = node->cluster;
-	struct nodes nodes = look_at(cluster, now_us);
+	struct nodes nodes = classify_nodes(cluster, now_us);
 	uint32_t needed = find_needed(&cluster->lists, &nodes);
 	uint32_t alone = find_alone(&cluster->lists, &nodes) & ~nodes.ordinary;
 	uint64_t from_us = 0;
@@ -101,7 +102,7 @@ uint64_t rlk_early_from_us(const struct rlk_node *node, uint64_t now_us)
 enum rlk_early_obstacle rlk_early_obstacle(const struct rlk_node *node, uint64_t now_us)
 {
 	const struct rlk_lists *lists = &node->cluster->lists;
-	struct nodes nodes = look_at(node->cluster, now_us);
+	struct nodes nodes = classify_nodes(node->cluster, now_us);
 	uint32_t needed = find_needed(lists, &nodes), bit = UINT32_C(1) << node->index;
 
 	if ((find_alone(lists, &nodes) & bit) != 0) {
@@ -114,7 +115,7 @@ enum rlk_early_obstacle rlk_early_obstacle(const struct rlk_node *node, uint64_t
 
 uint32_t rlk_early_guarded(const struct rlk_cluster *cluster, uint64_t now_us)
 {
-	return look_at(cluster, now_us).guarded;
+	return classify_nodes(cluster, now_us).guarded;
 }
 
 uint32_t rlk_early_nodes(const struct rlk_cluster *cluster, uint64_t now_us)

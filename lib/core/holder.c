@@ -1,11 +1,11 @@
-/* holder.c - who has a lock, judged from what the nodes say.
+/* holder.c - determine who holds a lock from the nodes' answers.
  *
- * A lock is held if one owner has the key on a quorum, and free if no owner can have one, whatever
- * the remaining nodes would say. Of two lists one is enough, since the owner may have only that
- * one. A node in its restart guard may have forgotten the key, so it counts as free only with
- * early votes, if all nodes of the list are free.
- * Where a server may be replaced behind a connection, TRY checks that this has not happened.
- * Each answer is judged by the state that its node had when it answered.
+ * A lock is held if one owner has the key on a quorum, and free if no owner can have a quorum,
+ * whatever the remaining nodes would answer. With two lists, a majority of either is enough, since
+ * the owner may use only that list. A node in its restart guard may have forgotten the key, so it
+ * counts as free only with early votes, if all nodes of the list are free. Where a server may be
+ * replaced behind a connection, TRY checks that this has not happened. Each answer is judged by the
+ * state that its node had when it answered.
  *
  * The nodes do not answer at the same moment, and a lease can move between them:
  *
@@ -23,7 +23,7 @@
 struct pass {
 	struct rlk_query query;
 	bool is_second;
-	struct rlk_survey survey; /* Last: it ends in an array. */
+	struct rlk_survey survey; /* Must be last, because it ends in a flexible array. */
 };
 
 static struct pass *pass_of(struct rlk_survey *survey)
@@ -31,10 +31,10 @@ static struct pass *pass_of(struct rlk_survey *survey)
 	return RLK_CONTAINER_OF(survey, struct pass, survey);
 }
 
-/* ---- What the nodes say ---------------------------------------------------------------------- */
+/* ---- Evaluating the answers ------------------------------------------------------------------ */
 
-/* A node that never votes is no evidence. */
-static bool says_held(const struct rlk_survey *survey, unsigned node)
+/* A key on a barred node is ignored, because that node never votes. */
+static bool reports_key(const struct rlk_survey *survey, unsigned node)
 {
 	return survey->findings[node].held && !survey->findings[node].barred;
 }
@@ -45,7 +45,7 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 	unsigned i;
 
 	for (i = 0; i < survey->cluster->node_count; i++) {
-		bool is_same = says_held(survey, i) &&
+		bool is_same = reports_key(survey, i) &&
 			       rlk_is_same_owner(&survey->findings[i], &survey->findings[node]);
 
 		nodes |= (uint32_t)is_same << i;
@@ -53,7 +53,8 @@ uint32_t rlk_holder_nodes(const struct rlk_survey *survey, unsigned node)
 	return nodes;
 }
 
-/* Has the answer come from the server that had logged in, and under this address only? */
+/* Returns true if the answer came from the server that we logged in to, and that server has not
+ * also answered at another address. */
 static bool is_authentic(const struct rlk_survey *survey, unsigned node)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
@@ -78,7 +79,7 @@ uint32_t rlk_holder_unknown(const struct rlk_survey *survey)
 
 uint32_t rlk_holder_intact_nodes(const struct rlk_survey *survey)
 {
-	uint32_t witnesses = 0;
+	uint32_t intact = 0;
 	unsigned i;
 
 	for (i = 0; i < survey->node_count; i++) {
@@ -86,9 +87,9 @@ uint32_t rlk_holder_intact_nodes(const struct rlk_survey *survey)
 		bool is_read = finding->answered || finding->other_type;
 		bool remembers = !finding->barred && !finding->young;
 
-		witnesses |= (uint32_t)(is_read && remembers && is_authentic(survey, i)) << i;
+		intact |= (uint32_t)(is_read && remembers && is_authentic(survey, i)) << i;
 	}
-	return witnesses;
+	return intact;
 }
 
 static uint32_t find_early(const struct rlk_survey *survey)
@@ -102,8 +103,8 @@ static uint32_t find_early(const struct rlk_survey *survey)
 	return early;
 }
 
-/* With an even number of nodes, half of them are enough: they are a majority for a client that is
- * still to learn of a node that was added. */
+/* With an even number of nodes, half of them are enough: they are a majority for a client that has
+ * yet to learn of a node that was added. */
 bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
 {
 	struct rlk_lists needed = rlk_lists_needed(&survey->cluster->lists, find_early(survey));
@@ -111,10 +112,10 @@ bool rlk_holder_may_hold(const struct rlk_survey *survey, uint32_t nodes)
 	return !rlk_lists_agree(&needed, ~(nodes | rlk_holder_unknown(survey)));
 }
 
-/* The time until the keys on @nodes no longer make a quorum. */
+/* Returns the time until the keys on @nodes no longer form a quorum. */
 static int64_t remaining_ms(const struct rlk_survey *survey, uint32_t nodes)
 {
-	uint64_t left_ms[RLK_NODES_MAX] = {0}; /* A key without expiry, -1, is the longest. */
+	uint64_t left_ms[RLK_NODES_MAX] = {0}; /* A key without a TTL (-1) sorts as the longest. */
 	unsigned i;
 
 	for (i = 0; i < survey->cluster->node_count; i++) {
@@ -146,7 +147,7 @@ static void judge(const struct rlk_survey *survey, struct rlk_ruling *ruling)
 		.holder.remaining_ms = -1,
 	};
 	for (i = 0; i < survey->cluster->node_count; i++) {
-		if (!says_held(survey, i)) {
+		if (!reports_key(survey, i)) {
 			continue;
 		}
 		nodes = rlk_holder_nodes(survey, i);

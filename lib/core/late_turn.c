@@ -1,8 +1,8 @@
 /* late_turn.c - a turn of the loop that comes late, because the program has kept its thread busy.
  *
- * Answers may have arrived that the driver has not read, so an ordinary turn would take the
- * program's delay for the silence of all nodes. But only the timeouts of answers may wait for the
- * driver to read: a renewal has to begin on time, and a lease has to end on time. */
+ * Answers may have arrived that the driver has not read, so an ordinary turn would mistake the
+ * program's delay for a timeout of all nodes. However, only request timeouts can be postponed until
+ * the driver has read: a renewal has to begin on time, and a lease has to expire on time. */
 #include "late_turn.h"
 
 #include "lock_parts.h"
@@ -12,7 +12,7 @@ static bool is_due(const struct rlk_timer *timer, uint64_t by_us)
 	return timer != NULL && timer->armed && timer->at_us <= by_us;
 }
 
-/* Serve the alarms of locks, but do not close any round. */
+/* Fire the alarms of locks, but do not close any round. */
 static void serve_locks(struct rlk_cluster *cluster, uint64_t read_us, uint64_t now_us)
 {
 	struct rlk_lock *lock;
@@ -31,7 +31,7 @@ static void serve_locks(struct rlk_cluster *cluster, uint64_t read_us, uint64_t 
 }
 
 /* Fire all timers that were due when the driver last read. A node is judged as of that moment, so
- * that a request that was sent later keeps its time. */
+ * that a request that was sent later gets its full timeout. */
 static void serve_overdue(struct rlk_cluster *cluster, uint64_t read_us, uint64_t now_us)
 {
 	struct rlk_timer *timer;
@@ -53,7 +53,8 @@ void rlk_late_turn_run(struct rlk_cluster *cluster, uint64_t read_us, uint64_t n
 	if (!is_due(cluster->timers.root, now_us)) {
 		return;
 	}
-	rlk_cluster_deliver(cluster); /* First: a report is about the last round. */
+	/* Deliver the due events first, because a report describes its lock's latest round. */
+	rlk_cluster_deliver(cluster);
 	if (overdue) {
 		serve_overdue(cluster, read_us, now_us);
 	}

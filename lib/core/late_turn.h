@@ -1,12 +1,12 @@
-/* late_turn.h - a turn of the loop that comes late, before the driver has read the nodes' answers.
- */
+/* late_turn.h - run timers when the loop is late and the driver has not read the answers yet. */
 #ifndef RLK_LATE_TURN_H
 #define RLK_LATE_TURN_H
 
 #include "cluster.h"
 
-/* In place of rlk_timers_run(). The driver has read all that arrived until @read_us. @overdue:
- * timeouts have waited long enough, because the program is always busy. */
+/* Call this instead of rlk_timers_run(). The driver has read everything that arrived up to
+ * @read_us. @overdue means that the program is always busy, and timeouts cannot be postponed any
+ * longer. */
 void rlk_late_turn_run(struct rlk_cluster *cluster, uint64_t read_us, uint64_t now_us,
 		       bool overdue);
 

@@ -1,7 +1,8 @@
-/* list.h - doubly linked lists; and from a member back to its struct.
+/* list.h - intrusive doubly linked lists, and RLK_CONTAINER_OF().
  *
- * A list is a pointer to its first item. Each item has two members: next, and at, which is where
- * the pointer to this item is. So an item can leave without a look at the list. */
+ * A list is a pointer to its first item. Each item has the members `next` and `at`. The latter is
+ * the address of the pointer that points to the item, so an item can be removed without knowing its
+ * list. */
 #ifndef RLK_LIST_H
 #define RLK_LIST_H
 
@@ -25,7 +26,7 @@
 		}                                                                                  \
 	} while (0)
 
-/* The struct of this type that has its @member at @pointer. */
+/* Returns the struct of @type whose @member is at @pointer. */
 #define RLK_CONTAINER_OF(pointer, type, member) ((type *)((char *)(pointer)-offsetof(type, member)))
 
 #endif

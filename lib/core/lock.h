@@ -86,12 +86,11 @@ struct rlk_acquiring {
 	bool retries;		     /* The first attempt is over, with its repeats. */
 	bool left_queues;	     /* It has left the nodes' queues: a vote is next. */
 	uint8_t repeats;	     /* Consecutive rounds that have shown nothing: retries.c. */
-	bool awaits_admission;	     /* Other locks want to ask, too: throttle.c. */
+	bool throttled;		     /* It waits in the queue of throttle.c. */
 	bool held_back;		     /* It begins no attempt for now: unless_held.c. */
 	bool blind;		     /* It is held back because the holder cannot be read. */
-	bool only_confirms; /* It tries once, and waits only for unless_held.c to check a refusal.
-			     */
-	int8_t last_status; /* What the replies last showed; 0: nothing yet. */
+	bool only_confirms;	     /* It tries once; unless_held.c then checks a refusal. */
+	int8_t last_status;	     /* What the replies last showed; 0: nothing yet. */
 };
 
 /* While it has the lease. */

@@ -1,21 +1,21 @@
 /* node_change.c - change the lists of nodes while the client runs.
  *
  *   added ----------> listed -----------------------> leaving -------------> left
- *      connects, and     votes   in no list any more     the last lease is      its place is free
- *      has no vote                                       over that it granted
+ *      connects, and     votes   in no list any more     its last lease         its index is free
+ *      has no vote                                       has expired
  *
  * A change is *pending* until a majority of each new list can vote, and the client keeps its
  * present lists until then. A later change replaces a pending one.
  *
- * Nothing happens to a lease when the lists change. It was granted by majorities of the lists
- * before, and stands to its end. A renewal needs majorities of the lists as they are now. It finds
- * no key on new nodes, sets it there, and counts that as a vote, as it does where a node has lost
- * the key (lease.c). An attempt that is under way goes by the lists that it has begun with.
+ * Nothing happens to a lease when the lists change. It was granted by majorities of the old lists,
+ * and stays valid until it expires. A renewal needs majorities of the current lists. It finds no
+ * key on new nodes, sets it there, and counts that as a vote, as it does where a node has lost the
+ * key (lease.c). An attempt in progress keeps the lists that it began with.
  *
- * So a client that has just changed its lists still has leases of the lists before, until they are
- * renewed or over. They must not meet a client that has no list in common with them. This client
- * sees to that itself: it does not take the next step before. For other clients, and for those that
- * died, the administrator waits until the longest TTL is over. */
+ * So a client that has just changed its lists still has leases from the old lists, until they are
+ * renewed or expire. Those leases must not coexist with a client that has no list in common with
+ * them. This client ensures that for itself, by delaying its next change until then. For other
+ * clients, and for those that died, the administrator waits until the longest TTL has passed. */
 #include "node_change.h"
 
 #include "group/stand_in.h"
@@ -24,11 +24,11 @@
 #include "validity.h"
 
 /* How often to check whether a pending change can take effect. */
-#define LOOK_US 20000
+#define CHECK_INTERVAL_US 20000
 
-/* ---- The places of the nodes ----------------------------------------------------------------- */
+/* ---- Assigning servers to nodes -------------------------------------------------------------- */
 
-/* The first of the nodes in @same that has not left, or RLK_NODES_MAX. */
+/* Returns the first node in @same that has not left, or RLK_NODES_MAX. */
 static unsigned find_node(const struct rlk_cluster *cluster, uint32_t same)
 {
 	unsigned i;
@@ -101,7 +101,7 @@ static void keep_only(struct rlk_cluster *cluster, uint32_t needed, uint64_t now
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	(void)timer, (void)now_us; /* It only wakes the loop. */
+	(void)timer, (void)now_us; /* The timer only wakes the loop. */
 }
 
 void rlk_node_change_begin(struct rlk_cluster *cluster, struct rlk_node_change *change,
@@ -127,7 +127,7 @@ void rlk_node_change_begin(struct rlk_cluster *cluster, struct rlk_node_change *
 	cluster->changes = change;
 }
 
-/* The lists that the lock's lease rests on, or its attempt under way. NULL: it has neither. */
+/* Returns the lists of the lock's lease or current attempt, or NULL if it has neither. */
 static const struct rlk_lists *lists_of(const struct rlk_lock *lock)
 {
 	if (lock->state == RLK_ACQUIRING || rlk_lock_is_adopting(lock)) {
@@ -136,22 +136,22 @@ static const struct rlk_lists *lists_of(const struct rlk_lock *lock)
 	return atomic_load(&lock->valid_until_us) != 0 ? &lock->attempt->lists : NULL;
 }
 
-/* Does this client have a lease that a client with @lists could miss? */
+/* Returns true if this client has a lease that a client with @lists could miss. */
 static bool has_lease_beyond(const struct rlk_cluster *cluster, const struct rlk_lists *lists)
 {
-	const struct rlk_lists *of;
+	const struct rlk_lists *lease_lists;
 	const struct rlk_lock *lock;
 
 	for (lock = cluster->locks; lock != NULL; lock = lock->next) {
-		of = lists_of(lock);
-		if (of != NULL && !rlk_lists_fit(of, lists)) {
+		lease_lists = lists_of(lock);
+		if (lease_lists != NULL && !rlk_lists_fit(lease_lists, lists)) {
 			return true;
 		}
 	}
 	return false;
 }
 
-/* The nodes that would get the guard of a group in @given: see stand_in.c. */
+/* Returns the nodes that would inherit the guard of a group in @given. See stand_in.c. */
 static uint32_t find_guarded_stand_ins(const struct rlk_cluster *cluster,
 				       const struct rlk_lists *given)
 {
@@ -239,7 +239,7 @@ bool rlk_changes_look(struct rlk_cluster *cluster, int refusal)
 			change->next = NULL;
 			cluster->changes = change;
 			rlk_timer_set(&cluster->timers, &change->timer,
-				      rlk_later(rlk_now(cluster), LOOK_US));
+				      rlk_later(rlk_now(cluster), CHECK_INTERVAL_US));
 			continue;
 		}
 		if (status == 0) {

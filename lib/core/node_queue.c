@@ -97,13 +97,13 @@ static void subscribe_to_all(struct rlk_cluster *cluster)
 	}
 }
 
-void rlk_node_unsubscribed(struct rlk_node *node, bool for_good, const char *why)
+void rlk_node_unsubscribed(struct rlk_node *node, bool permanent, const char *why)
 {
 	rlk_trace(node->cluster, "node %u: has no queue for this client: %s", node->index + 1,
 		  why != NULL ? why : "connection lost");
 	snprintf(node->no_queue_why, sizeof node->no_queue_why, "%s", why != NULL ? why : "");
-	node->subscription = for_good ? RLK_MAY_NOT_SUBSCRIBE : RLK_NOT_SUBSCRIBED;
-	if (!for_good) {
+	node->subscription = permanent ? RLK_MAY_NOT_SUBSCRIBE : RLK_NOT_SUBSCRIBED;
+	if (!permanent) {
 		node->listen_us =
 			rlk_later(rlk_now(node->cluster),
 				  rlk_retry_pause_us(&node->listen, &node->cluster->random));
@@ -260,7 +260,7 @@ static uint32_t unjoined_voters(const struct rlk_lock *lock)
 	return nodes;
 }
 
-/* Has the node reported a key whose TTL is too long for a reservation? */
+/* Returns true if the node has reported a key whose TTL is too long for a reservation. */
 static bool shows_lease(const struct rlk_lock *lock, unsigned node)
 {
 	return lock->votes[node].vote == REDLOCK_VOTE_HELD &&
@@ -288,9 +288,9 @@ static uint32_t find_leased(const struct rlk_lock *lock, uint64_t now_us, uint64
 	return nodes & ~lock->acquiring.notified;
 }
 
-/* Do the keys on @leased rule out a quorum for us, while their owner is missing its key on other
- * nodes? If @leased is itself a quorum, only keys that were already missing when we joined count,
- * because a key that disappears later indicates a release. */
+/* Returns true if the keys on @leased rule out a quorum for us, while their owner is missing its
+ * key on other nodes. If @leased is itself a quorum, only keys that were already missing when we
+ * joined count, because a key that disappears later indicates a release. */
 static bool holder_needs_others(const struct rlk_lock *lock, uint32_t leased, uint64_t now_us)
 {
 	const struct rlk_lists *lists = &lock->cluster->lists;
@@ -346,7 +346,8 @@ struct rlk_step rlk_node_queue_rejoin(struct rlk_lock *lock)
 	return rlk_step(RLK_STAY, 0);
 }
 
-/* The quorum does not pace joins that go to a single node, so that node does. */
+/* The throttle only considers a quorum, so joins that go to a single node are limited by that
+ * node's own backlog. */
 static void catch_up(struct rlk_lock *lock, struct rlk_node *node, uint64_t now_us)
 {
 	if (node->in_flight < node->cluster->config.pace) {
@@ -378,12 +379,13 @@ void rlk_node_join_again(struct rlk_node *node, uint64_t now_us)
 
 	node->join_us = RLK_NEVER;
 	if (!rlk_node_may_notify(node, now_us)) {
-		node->joins_when_trusted |= node->suspect; /* Otherwise they join on reconnect. */
+		/* Locks join when a suspect node answers again, or else when it reconnects. */
+		node->joins_when_trusted |= node->suspect;
 		return;
 	}
 	for (lock = node->cluster->locks; lock != NULL; lock = lock->next) {
 		if (lock->state == RLK_WAITING && lock->votes[node->index].too_busy &&
-		    !lock->acquiring.awaits_admission) {
+		    !lock->acquiring.throttled) {
 			catch_up(lock, node, now_us);
 		}
 	}

@@ -1,5 +1,4 @@
-/* node_removal.c - disconnect from a node that is in no list any more, and forget it: see
- * node_change.c. */
+/* node_removal.c - disconnect from a node that node_change.c has removed from the lists. */
 #include "node_removal.h"
 
 #include "group/overlap.h"
@@ -9,7 +8,7 @@
 /* How soon a node that is too busy to leave is checked again. */
 #define BUSY_US 1000
 
-/* A server that has been given a new address goes on voting under the old one until that leaves.
+/* A server that has been given a new address keeps voting under the old one until that node leaves.
  * Returns the node of the new address, its *heir*, or RLK_NODES_MAX. */
 static unsigned find_heir(const struct rlk_node *node)
 {
@@ -57,7 +56,7 @@ static void pass_claim(struct rlk_attempt *attempt, unsigned node)
 
 /* Forget the node in this lock. The node's keys have expired, since they were not extended after it
  * left the lists, unless they are a record; or they now count for its heir. Its vote in lock->round
- * stays: that round may still go by the old lists. */
+ * stays, because that round may still use the old lists. */
 static void forget(struct rlk_lock *lock, unsigned node, unsigned heir)
 {
 	uint32_t others = ~(UINT32_C(1) << node);
@@ -80,7 +79,7 @@ bool rlk_node_remove_if_due(struct rlk_node *node, uint64_t now_us)
 		return false;
 	}
 	heir = find_heir(node);
-	/* It still votes for its heir, so disconnecting would fail the requests in flight. */
+	/* The node still votes for its heir, so disconnecting would fail requests in flight. */
 	if (heir != RLK_NODES_MAX && node->state == RLK_UP && !node->suspect &&
 	    node->in_flight > 0) {
 		node->leaves_us = now_us + BUSY_US;

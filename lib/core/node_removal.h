@@ -5,8 +5,9 @@
 #include "node.h"
 
 /* If the node is in no list and the last lease that it granted has expired, disconnect from it and
- * forget it in all locks. Another address of the same server may vote then. A node with such
- * an address stays until it is idle or stops answering. */
+ * forget it in all locks. Another address of the same server may vote then. If there is such an
+ * address, the node stays until it is idle or stops answering. Returns true if the node was
+ * removed. */
 bool rlk_node_remove_if_due(struct rlk_node *node, uint64_t now_us);
 
 #endif

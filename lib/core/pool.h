@@ -1,4 +1,4 @@
-/* pool.h - memory of requests and attempts that waits to be used again. */
+/* pool.h - free lists for the memory of requests and attempts. */
 #ifndef RLK_POOL_H
 #define RLK_POOL_H
 
@@ -8,24 +8,25 @@
 
 struct rlk_cluster;
 
-/* Pieces of one size. */
+/* A free list of pieces of memory that all have the same size. */
 struct rlk_spares {
-	void *first;	/* Each begins with a pointer to the next. */
-	unsigned count; /* Those in use, too. */
+	void *first;	/* Each free piece begins with a pointer to the next. */
+	unsigned count; /* The number of allocated pieces, including those in use. */
 };
 
 struct rlk_pool {
 	struct rlk_spares blocks, attempts;
-	bool has_grown; /* Since it was looked at last. */
+	bool has_grown; /* A piece was allocated since the alarm last fired. */
 	struct rlk_timer alarm;
 };
 
 #define RLK_BLOCK_REQUESTS 32
 
-/* Requests that a node is sent one after the other. It answers them in this order, so what the next
- * answer needs is in the processor's cache already. */
+/* Consecutive requests to one node. The node answers them in order, so the request for the next
+ * answer is already in the CPU cache. */
 struct rlk_block {
-	uint8_t given, in_use; /* Of these. */
+	/* How many requests were handed out, and how many are not yet freed. */
+	uint8_t given, in_use;
 	struct rlk_request requests[RLK_BLOCK_REQUESTS];
 };
 
@@ -34,7 +35,7 @@ static inline struct rlk_block *rlk_block_of(struct rlk_request *request)
 	return RLK_CONTAINER_OF(request - request->place, struct rlk_block, requests);
 }
 
-/* Returns a piece of @size bytes with anything in it, or NULL: no memory. */
+/* Returns an uninitialized piece of @size bytes, or NULL if memory cannot be allocated. */
 void *rlk_pool_take(struct rlk_cluster *cluster, struct rlk_spares *spares, size_t size);
 static inline void rlk_pool_put(struct rlk_spares *spares, void *piece)
 {
@@ -43,7 +44,7 @@ static inline void rlk_pool_put(struct rlk_spares *spares, void *piece)
 }
 
 void rlk_pool_init(struct rlk_cluster *cluster);
-/* Their memory is not freed bit by bit any more: rlk_pool_free() does it. */
+/* Stop the timer that gradually frees unused pieces. rlk_pool_free() frees the rest. */
 void rlk_pool_stop(struct rlk_cluster *cluster);
 void rlk_pool_free(struct rlk_cluster *cluster);
 

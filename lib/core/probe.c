@@ -3,14 +3,15 @@
  * The first round of an acquire asks all nodes at once, which is fastest if no other client asks.
  * Later rounds ask a *probe node* alone: the first one that answers promptly, which is the same for
  * all clients that have the nodes in the same order. Only one client at a time gets past it and
- * asks the others. If the probe node refuses, the round is over and has cost one command.
+ * asks the others. If the probe node refuses, the round is lost and has cost one command.
  *
- * A single node must not decide for long, because its key may be left from a dead client, so some
- * rounds ask all nodes at once again. The others are also asked if the probe node takes longer than
- * a healthy one.
+ * A single node must not decide for long, because its key may be left over from a dead client, so
+ * some rounds ask all nodes at once again. The others are also asked if the probe node takes longer
+ * than a healthy one.
  *
- * The last repeat after a tie (retries.c) waits for slow nodes. It probes those and the ones that
- * have refused, so that it holds no key meanwhile that the holder or a rival needs. */
+ * The last repeat after a tie (retries.c) waits for slow nodes. It first asks the slow nodes and
+ * those that have refused, so that while it waits it holds no key that the holder or a rival
+ * needs. */
 #include "lock_parts.h"
 #include "reuse.h"
 #include "validity.h"
@@ -18,8 +19,8 @@
 
 #define ALL_AT_ONCE_EVERY 4
 
-/* The nodes that can be asked, and answer promptly. There are none if those that can be asked are
- * no quorum, because a refusal from the probe node would then report an outage as "held". */
+/* Returns the nodes that can be asked and that answer promptly. Returns 0 if less than a quorum can
+ * be asked, because a refusal from the probe node would then report an outage as "held". */
 static uint32_t find_prompt(const struct rlk_lock *lock, uint64_t now_us)
 {
 	const struct rlk_cluster *cluster = lock->cluster;
@@ -44,10 +45,10 @@ void rlk_probe_choose(struct rlk_lock *lock)
 	struct rlk_acquiring *acquiring = &lock->acquiring;
 	uint32_t prompt =
 		lock->attempt->ticket.seq == 0 ? find_prompt(lock, lock->round.start_us) : 0;
-	unsigned most = acquiring->repeats == 0 ? ALL_AT_ONCE_EVERY - 1 : 1;
+	unsigned max_probes = acquiring->repeats == 0 ? ALL_AT_ONCE_EVERY - 1 : 1;
 	bool is_last = acquiring->repeats == RLK_REPEATS_MAX;
 
-	if (!is_last && prompt != 0 && acquiring->probes < most) {
+	if (!is_last && prompt != 0 && acquiring->probes < max_probes) {
 		acquiring->unasked = ~(UINT32_C(1) << __builtin_ctz(prompt));
 		acquiring->probes++;
 	} else {
@@ -78,8 +79,8 @@ bool rlk_probe_waits(struct rlk_lock *lock)
 		at_us = rlk_later(now_us, rlk_nodes_patience_us(lock->cluster));
 	}
 	at_us = at_us < latest_us ? at_us : latest_us;
-	/* Timers run with an older reading of the clock, by which the round may not be over yet. An
-	 * alarm in the past would then fire forever. */
+	/* Timers run with an older reading of the clock, by which the round may not have timed out
+	 * yet. An alarm in the past would then fire forever. */
 	rlk_lock_wake_at(lock, now_us < at_us ? at_us : RLK_NEVER);
 	return now_us < at_us || now_us >= round->until_us;
 }

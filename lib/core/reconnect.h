@@ -4,9 +4,10 @@
 
 #include "cluster.h"
 
-/* Connect to the nodes that are down after the shortest pause. */
+/* Make the nodes that are down reconnect after at most reconnect_min_ms. */
 void rlk_reconnect_soon(struct rlk_cluster *cluster);
-/* A working connection was lost. If the others are no quorum, connect to those nodes at once. */
+/* Call when a working connection was lost. If less than a quorum is still connected, this
+ * reconnects to the other nodes immediately. */
 void rlk_reconnect_if_needed(struct rlk_cluster *cluster);
 
 #endif

@@ -84,7 +84,7 @@ void rlk_record_heard(struct rlk_lock *lock, unsigned node, const struct rlk_req
 	case RLK_MISSING:
 		restore(lock, node);
 		break;
-	case RLK_NO: /* A repair can be refused by our own key, if an earlier one came late. */
+	case RLK_NO: /* Our own key can refuse a repair, if an earlier repair arrived late. */
 		rlk_votes_note(lock, node,
 			       request->op == RLK_OP_EXTEND ? RLK_VOTE_NO : RLK_VOTE_FAULT,
 			       REDLOCK_VOTE_HELD, request);

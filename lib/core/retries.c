@@ -1,13 +1,13 @@
 /* retries.c - whether and when a lost round is followed by another.
  *
  * There is one rule: a round is *repeated* if the nodes that might grant the lock now are a quorum.
- * Such a round has shown neither a holder nor an outage, so it is no answer for the program, even
- * for one that does not wait. Otherwise the acquire fails, joins the queues, or backs off.
+ * Such a round has shown neither a holder nor an outage, so its outcome is not reported, even to a
+ * program that does not wait. Otherwise the acquire fails, joins the queues, or backs off.
  *
  * The rule also lets a round give up on slow nodes. In a *tie*, a quorum has answered but is
  * divided, and the competing clients block each other with their grants. Another round among the
  * prompt nodes settles that sooner than a slow vote would, and the pauses between the repeats add
- * up to more time than any rival takes to give up its side.
+ * up to more time than any rival takes to release its keys.
  *
  * However, the refusals may be for a dead client's keys. So the last repeat is *patient*: it waits
  * for the slow votes. Meanwhile it watches the prompt nodes, because a live owner soon releases its
@@ -19,12 +19,12 @@
 #include "votes.h"
 
 #define SPLITS_MAX 3
-#define RELEASE_LOOK_US 1000
+#define RELEASE_CHECK_US 1000
 
 /* ---- Repeating a round ----------------------------------------------------------------------- */
 
-/* Might the node grant the lock in a new round, unless it has refused? One that has failed gets
- * another chance only if the cause is gone. */
+/* Returns true if node @i might grant the lock in a new round. The caller accounts for refusals. A
+ * node that has failed gets another chance only if the cause is gone. */
 static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uint64_t now_us)
 {
 	const struct rlk_node *node = &lock->cluster->nodes[i];
@@ -44,48 +44,50 @@ static bool might_grant(const struct rlk_lock *lock, unsigned i, int status, uin
 	case REDLOCK_VOTE_UNREACHABLE:
 	case REDLOCK_VOTE_TIMED_OUT:
 		return node->lost_us >= lock->round.start_us;
-	case REDLOCK_VOTE_ERROR: /* It may only have had our last release to answer. */
+	case REDLOCK_VOTE_ERROR: /* The node may only have been skipped for a pending release. */
 		return is_supplied && status == REDLOCK_EHELD && !note->failed;
 	default:
 		return true;
 	}
 }
 
-/* Our grants may have turned away the very clients whose keys refused us, so that nobody has won.
- * Locks that have time leave that to the queues, or to the one that came closest to a quorum. */
+/* Our grants may have blocked the very clients whose keys refused us, so that nobody has won. A
+ * lock that can wait leaves such a split to the queues, or to the client that came closest to a
+ * quorum. */
 static bool may_be_split(const struct rlk_lock *lock, bool will_queue, uint64_t now_us)
 {
 	const struct rlk_round *round = &lock->round;
 	struct rlk_lists needed = rlk_round_needed(round);
-	unsigned most = rlk_lists_agree(&needed, round->no) ? 1 : SPLITS_MAX;
+	unsigned max_repeats = rlk_lists_agree(&needed, round->no) ? 1 : SPLITS_MAX;
 
 	if (now_us < lock->acquiring.deadline_us) {
-		most = !will_queue && rlk_lists_nearly_agree(&needed, round->yes);
+		max_repeats = !will_queue && rlk_lists_nearly_agree(&needed, round->yes);
 	}
-	return round->yes != 0 && lock->acquiring.repeats < most;
+	return round->yes != 0 && lock->acquiring.repeats < max_repeats;
 }
 
 bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint64_t now_us)
 {
 	struct rlk_acquiring *acquiring = &lock->acquiring;
 	struct rlk_lists needed = rlk_early_needed(lock->cluster, now_us);
-	uint32_t hopeful = 0;
+	uint32_t candidates = 0;
 	unsigned i;
 
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		hopeful |= (uint32_t)might_grant(lock, i, status, now_us) << i;
+		candidates |= (uint32_t)might_grant(lock, i, status, now_us) << i;
 	}
-	/* During an outage, even a quorum of refusals would be news. */
+	/* If the round failed with an outage, nodes that refused still count, because a quorum of
+	 * refusals would change the status. */
 	if (status == REDLOCK_EHELD && !may_be_split(lock, will_queue, now_us)) {
-		hopeful &= ~acquiring->refused;
+		candidates &= ~acquiring->refused;
 	}
 	if ((status != REDLOCK_EHELD && status != REDLOCK_ENOQUORUM) ||
-	    acquiring->repeats == RLK_REPEATS_MAX || !rlk_lists_agree(&needed, hopeful)) {
+	    acquiring->repeats == RLK_REPEATS_MAX || !rlk_lists_agree(&needed, candidates)) {
 		acquiring->repeats = 0;
 		return false;
 	}
 	for (i = 0; i < lock->cluster->node_count; i++) {
-		if ((hopeful >> i & 1) != 0 && lock->cluster->nodes[i].suspect) {
+		if ((candidates >> i & 1) != 0 && lock->cluster->nodes[i].suspect) {
 			rlk_node_replace_connection(&lock->cluster->nodes[i], now_us);
 		}
 	}
@@ -95,8 +97,8 @@ bool rlk_retries_repeat(struct rlk_lock *lock, int status, bool will_queue, uint
 
 uint64_t rlk_retries_pause_us(struct rlk_lock *lock, int status)
 {
-	uint64_t most_us = 2 * rlk_nodes_patience_us(lock->cluster);
-	uint64_t limit_us = most_us >> (RLK_REPEATS_MAX - lock->acquiring.repeats);
+	uint64_t max_us = 2 * rlk_nodes_patience_us(lock->cluster);
+	uint64_t limit_us = max_us >> (RLK_REPEATS_MAX - lock->acquiring.repeats);
 
 	if (lock->acquiring.repeats == 1 && status == REDLOCK_EHELD) {
 		return 0;
@@ -139,9 +141,9 @@ bool rlk_retries_break_tie(struct rlk_lock *lock)
 	return false;
 }
 
-/* Does a refusal say how long the other lease lasts? It does for a reader and for several
- * resources; other locks have to ask. */
-static bool is_told(const struct rlk_lock *lock)
+/* Returns true if a refusal includes the remaining TTL of the other lease. It does for a reader and
+ * for a lock on several resources. Other locks have to ask separately. */
+static bool refusal_has_ttl(const struct rlk_lock *lock)
 {
 	return lock->config.shared || rlk_is_several(lock->name);
 }
@@ -162,7 +164,7 @@ void rlk_retries_watch(struct rlk_lock *lock, uint64_t now_us)
 		}
 		if (lock->votes[i].vote == REDLOCK_VOTE_HELD) {
 			rlk_attempt_ask(attempt, i, RLK_OP_ACQUIRE, lock->round.serial, now_us);
-		} else if ((lock->acquiring.unasked >> i & 1) != 0 && !is_told(lock)) {
+		} else if ((lock->acquiring.unasked >> i & 1) != 0 && !refusal_has_ttl(lock)) {
 			rlk_attempt_ask(attempt, i, RLK_OP_REMAINING, lock->round.serial, now_us);
 		}
 	}
@@ -199,7 +201,7 @@ bool rlk_retries_await_releases(struct rlk_lock *lock, uint64_t now_us)
 			    now_us >= rlk_nodes_prompt_until_us(cluster, behind))) {
 		return false;
 	}
-	rlk_lock_wake_at(lock, rlk_later(now_us, RELEASE_LOOK_US));
+	rlk_lock_wake_at(lock, rlk_later(now_us, RELEASE_CHECK_US));
 	return true;
 }
 
@@ -230,7 +232,7 @@ void rlk_retries_drop_query(struct rlk_lock *lock)
 	}
 }
 
-/* Waiting longer than the other lease lasts would be wasted. */
+/* Shorten the pause if the other lease expires sooner. */
 static void heard_remaining(void *owner, unsigned node, const struct rlk_request *request,
 			    const struct rlk_answer *answer)
 {
@@ -261,7 +263,7 @@ static void ask_remaining(struct rlk_lock *lock)
 	lock->acquiring.query =
 		rlk_attempt_new(lock->cluster, lock->name, lock->config.ttl_ms, NULL, 0);
 	if (lock->acquiring.query == NULL) {
-		return; /* Then the pause is a guess. */
+		return; /* Keep the pause that the backoff has chosen. */
 	}
 	lock->acquiring.query->owner = lock;
 	lock->acquiring.query->heard = heard_remaining;
@@ -278,13 +280,13 @@ static void ask_remaining(struct rlk_lock *lock)
 void rlk_retries_back_off(struct rlk_lock *lock, uint64_t now_us)
 {
 	uint64_t pause_us = rlk_lock_backoff_us(lock);
-	uint64_t free_us = is_told(lock) ? rlk_votes_free_again_us(lock) : RLK_NEVER;
+	uint64_t free_us = refusal_has_ttl(lock) ? rlk_votes_free_again_us(lock) : RLK_NEVER;
 
 	lock->way = REDLOCK_WAY_PAUSES;
 	lock->acquiring.retries = true;
 	lock->acquiring.fence_retries = 0;
 	rlk_lock_wake_at(lock, rlk_later(now_us, pause_us < free_us ? pause_us : free_us));
-	if (!is_told(lock)) {
+	if (!refusal_has_ttl(lock)) {
 		ask_remaining(lock);
 	}
 }

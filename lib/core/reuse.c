@@ -1,10 +1,10 @@
-/* reuse.c - keeps the release of a supplied token away from the next lease under that token.
+/* reuse.c - keep the release of a supplied token from deleting the next lease under that token.
  *
  * A server cannot tell two uses of a token apart, so the client has to keep them in order. Doing so
  * for each node is not enough, because one server can be reached through several: addresses trade
- * places, two lists name it differently, and nodes come and go. So such a debt is *addressed* to
- * the server that its node led to, and one rule applies: a server gets either the release or a
- * vote.
+ * places, two lists name it differently, and nodes come and go. A pending release (a debt) under
+ * such a token is therefore *addressed* to the server that its node led to, and one rule applies: a
+ * server gets either the release or a vote.
  *
  *   - While the release may still arrive there, no node asks that server for a vote. After its
  *     connection has closed, that is for one more TTL, even if the node leaves.
@@ -21,7 +21,8 @@
 #include "parts.h"
 #include "validity.h"
 
-/* The voters of a group have separate keys. Equal digests of two servers err on the safe side. */
+/* The voters of a group have separate keys. A collision between the digests of two servers errs on
+ * the safe side. */
 static struct rlk_addressee addressee_of(const struct rlk_node *node)
 {
 	uint64_t process =

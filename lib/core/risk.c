@@ -1,10 +1,10 @@
-/* risk.c - why a lease is at risk, or has been lost. client/explain.c has the words. */
+/* risk.c - why a lease is at risk, or has been lost. client/explain.c has the messages. */
 #include "risk.h"
 
 #include "lock.h"
 #include "validity.h"
 
-/* Timers are always a little late. A delay counts as a pause from a tenth of the TTL. */
+/* Timers are always a little late. A delay counts as a pause if it exceeds a tenth of the TTL. */
 static bool is_late(const struct rlk_lock *lock, uint64_t due_us, uint64_t at_us)
 {
 	return rlk_until(at_us, due_us) > rlk_us(lock->config.ttl_ms) / 10;

@@ -8,14 +8,14 @@ struct rlk_lock;
 
 enum rlk_risk {
 	RLK_RISK_NONE,
-	RLK_RISK_DELETED,     /* Too many nodes no longer have its key. */
-	RLK_RISK_MAX_HOLD,    /* It has reached max_hold_ms. */
+	RLK_RISK_DELETED,     /* Too many nodes no longer have the key. */
+	RLK_RISK_MAX_HOLD,    /* The lease has reached max_hold_ms. */
 	RLK_RISK_FAILED,      /* The last renewal failed. */
 	RLK_RISK_UNANSWERED,  /* A renewal is still waiting for the nodes. */
 	RLK_RISK_PAUSED,      /* The client did not run when it had to renew. */
-	RLK_RISK_NO_RENEWAL,  /* It does not renew itself, and the program did not extend it. */
+	RLK_RISK_NO_RENEWAL,  /* auto_renew is off, and the program did not extend the lease. */
 	RLK_RISK_NOT_DUE,     /* at_risk_ms is so long that the warning precedes the renewal. */
-	RLK_RISK_GRANTED_LATE /* Too little of it was left when the program was to be notified. */
+	RLK_RISK_GRANTED_LATE /* Too little validity was left when the callback was due. */
 };
 
 /* Call this at the moment when the lease is found to be at risk or lost, while the lock still holds

@@ -24,7 +24,7 @@
  * one would be first in each, all free slots would be reserved for it, and the semaphore would
  * grant no faster than a single lock. However, any slot may be released first, so the wait is
  * *widened* step by step: quickly if the queues that were joined last had no other waiter ahead,
- * and otherwise by one queue, the later the more waiters are ahead.
+ * and otherwise by one queue, after a delay that grows with the number of waiters ahead.
  *
  * No waiter starves. Between clients, every ticket carries the time at which the acquire began.
  * Within a crowd, a waiter that later ones keep overtaking gets the slot that served the last one.
@@ -42,7 +42,7 @@
 /* The time between two steps: enough to join a queue and to take over a free slot. */
 #define STEP_US 10000
 #define STEP_TRIPS 8
-/* Further waiters ahead do not delay the next step. */
+/* Waiters ahead beyond this number add no delay to the next step. */
 #define AHEAD_MAX 64
 
 static struct rlk_slots *slots_of(struct rlk_crowd_member *member)
@@ -65,7 +65,7 @@ static bool is_waiting(const struct rlk_slots *slots)
 	return slots->member.list == &slots->crowd->waiting;
 }
 
-/* Rounded up, so that no slot gives up before the deadline. */
+/* Returns the remaining wait, rounded up so that no slot gives up before the deadline. */
 static uint64_t left_ms(const struct rlk_slots *slots)
 {
 	if (slots->deadline_us == RLK_NEVER) {
@@ -81,7 +81,7 @@ static uint64_t step_us(const struct rlk_slots *slots)
 
 /* ---- Ending an acquire ----------------------------------------------------------------------- */
 
-/* Other members may ask for these slots now. */
+/* Allow other members to ask for the slots in @set. */
 static void give_back(struct rlk_slots *slots, uint64_t set)
 {
 	*(is_waiting(slots) ? &slots->crowd->covered : &slots->crowd->tried) &= ~set;
@@ -108,14 +108,14 @@ static void leave(struct rlk_slots *slots)
 	}
 }
 
-/* The user is told in a callback of one of the acquire's own locks, which is running or due. */
-static void end_acquire(struct rlk_slot *witness, int status)
+/* done() is called from a callback of one of the acquire's locks, which is running or due. */
+static void end_acquire(struct rlk_slot *outcome_slot, int status)
 {
-	struct rlk_slots *slots = witness->slots;
+	struct rlk_slots *slots = outcome_slot->slots;
 
 	leave(slots);
 	slots->ended = true;
-	slots->witness = witness;
+	slots->outcome_slot = outcome_slot;
 	slots->status = status;
 }
 
@@ -139,7 +139,7 @@ static bool ask(struct rlk_slot *slot)
 		return false;
 	}
 	slot->state = RLK_SLOT_ASKED;
-	/* Its ticket and its wait for a quorum count from the start of the acquire. */
+	/* The lock's ticket and its wait for a quorum count from the start of the acquire. */
 	slot->lock->asked_us = slots->asked_us;
 	return true;
 }
@@ -185,8 +185,9 @@ static void ask_more(struct rlk_slots *slots, uint64_t set, unsigned more)
 
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
-/* Which refusal to report: "held" is about one slot only, but too few votes are a fault of the
- * cluster, which the program has to hear of. 0: not a refusal, but a reason to give up at once. */
+/* Ranks refusals, so that the most important one is reported. "Held" concerns only one slot,
+ * whereas a missing quorum is an outage that the program must learn of. Returns 0 for an error that
+ * is not a refusal and fails the acquire immediately. */
 static int weight_of(int status)
 {
 	switch (status) {
@@ -209,7 +210,7 @@ static void note_refusal(struct rlk_slot *slot, int status)
 	slots->refused |= bit_of(slot);
 	if (weight_of(status) > weight_of(slots->status)) {
 		slots->status = status;
-		slots->witness = slot;
+		slots->outcome_slot = slot;
 	}
 }
 
@@ -217,10 +218,11 @@ static void forget_refusals(struct rlk_slots *slots)
 {
 	slots->refused = 0;
 	slots->status = 0;
-	slots->witness = &slots->seat;
+	slots->outcome_slot = &slots->seat;
 }
 
-/* No slot is free, and no time is left. @shared: the slots that have refused other members. */
+/* Fail the acquire, because no slot is free and no time is left. @shared is the set of slots that
+ * have refused other members. */
 static void give_up(struct rlk_slots *slots, uint64_t shared)
 {
 	unsigned i;
@@ -230,14 +232,14 @@ static void give_up(struct rlk_slots *slots, uint64_t shared)
 			note_refusal(&slots->seat, slots->crowd->slot[i].status);
 		}
 	}
-	if (slots->witness == &slots->seat && shared != 0) {
+	if (slots->outcome_slot == &slots->seat && shared != 0) {
 		slots->seat.index =
 			rlk_crowd_explain(slots->crowd, slots->status, slots->seat.lock);
 	}
 	if (slots->deadline_us != 0 && weight_of(slots->status) <= weight_of(REDLOCK_EHELD)) {
 		slots->status = REDLOCK_ETIMEDOUT;
 	}
-	end_acquire(slots->witness, slots->status);
+	end_acquire(slots->outcome_slot, slots->status);
 }
 
 static void begin_pass(struct rlk_slots *slots)
@@ -262,8 +264,8 @@ static bool continue_pass(struct rlk_slots *slots, uint64_t taken, bool may_park
 	struct rlk_crowd *crowd = slots->crowd;
 	bool has_time = left_ms(slots) > 0;
 	uint64_t shared = rlk_crowd_refusals(crowd, slots->pass) & ~slots->refused;
-	uint64_t of_older = crowd->parked.count > 0 ? UINT64_MAX : crowd->covered;
-	uint64_t skipped = (slots->deadline_us != 0 ? taken : 0) | (has_time ? of_older : 0);
+	uint64_t reserved = crowd->parked.count > 0 ? UINT64_MAX : crowd->covered;
+	uint64_t skipped = (slots->deadline_us != 0 ? taken : 0) | (has_time ? reserved : 0);
 	uint64_t open = all_but(crowd, slots->refused | shared | skipped);
 	unsigned more = (unsigned)__builtin_popcountll(slots->refused) + 1;
 
@@ -292,7 +294,7 @@ static void serve_trying(struct rlk_crowd *crowd)
 		if (slots->asked == 0 && !continue_pass(slots, taken, may_park)) {
 			break;
 		}
-		/* A member must not lose its place because it has asked for the others. */
+		/* A member that asks on behalf of the others must not lose its position. */
 		may_park &= slots->asked == 0 || slots->deadline_us == 0 || slots->in_queue;
 	}
 }
@@ -307,7 +309,7 @@ static void join_queues(struct rlk_slots *slots, uint64_t set, unsigned more)
 	ask_more(slots, set, more);
 }
 
-/* How many locks are known to wait ahead of this one, in this client and on the nodes. */
+/* Returns how many locks are known to wait ahead of this one, in this client and on the nodes. */
 static unsigned count_ahead(const struct rlk_lock *lock)
 {
 	unsigned ahead = 0;
@@ -328,23 +330,23 @@ static unsigned count_ahead(const struct rlk_lock *lock)
 static void widen(struct rlk_slots *slots, uint64_t now_us)
 {
 	uint64_t due_us, open = all_but(slots->crowd, slots->crowd->covered);
-	unsigned ahead, most = 0, joined = (unsigned)__builtin_popcountll(slots->latest);
+	unsigned ahead, max_ahead = 0, joined = (unsigned)__builtin_popcountll(slots->latest);
 	const struct rlk_slot *slot;
 
 	for (slot = slots->seat.next; slot != NULL; slot = slot->next) {
 		ahead = (slots->latest & bit_of(slot)) != 0 ? count_ahead(slot->lock) : 0;
-		most = ahead > most ? ahead : most;
+		max_ahead = ahead > max_ahead ? ahead : max_ahead;
 	}
-	due_us = rlk_later(slots->joined_us, most * step_us(slots));
+	due_us = rlk_later(slots->joined_us, max_ahead * step_us(slots));
 	if (now_us < due_us) {
 		rlk_timer_set(&slots->cluster->timers, &slots->alarm, due_us);
 	} else if (open != 0 && slots->crowd->parked.count == 0 && left_ms(slots) > 0) {
-		join_queues(slots, open, most == 0 ? GROWTH * joined : 1);
+		join_queues(slots, open, max_ahead == 0 ? GROWTH * joined : 1);
 	}
 }
 
-/* @winner is about to get its permit. Returns a waiter that has been overtaken too often, or NULL.
- */
+/* Call before @winner gets its permit. Returns a waiter that has been overtaken too often, or NULL
+ * if there is none. */
 static struct rlk_slots *overtake(struct rlk_slots *winner)
 {
 	struct rlk_crowd_list *waiting = &winner->crowd->waiting;
@@ -361,8 +363,9 @@ static struct rlk_slots *overtake(struct rlk_slots *winner)
 	return starved;
 }
 
-/* The first parked member is next, unless it is about to time out. If a whole crowd is, each would
- * join a queue only to leave it again, whereas the last one stays until the end. */
+/* The first parked member is next, unless it is about to time out. If the whole crowd is about to
+ * time out, each member would join a queue only to leave it again, whereas the last one stays until
+ * the end. */
 static struct rlk_slots *next_waiter(const struct rlk_crowd *crowd)
 {
 	struct rlk_slots *first = slots_of(crowd->parked.first),
@@ -395,7 +398,7 @@ static void serve_waiting(struct rlk_crowd *crowd)
 
 /* ---- Serving the crowd ----------------------------------------------------------------------- */
 
-/* Let every member go on that can. This and serve_soon() free a crowd that has become empty. */
+/* Advance every member that can proceed. This and serve_soon() free the crowd if it is empty. */
 static void serve(struct rlk_crowd *crowd)
 {
 	serve_trying(crowd);
@@ -409,7 +412,8 @@ static void on_serve(struct rlk_timer *timer, uint64_t now_us)
 	serve(RLK_CONTAINER_OF(timer, struct rlk_crowd, serve));
 }
 
-/* What has stopped one member may stop all others in this turn of the loop, so start none yet. */
+/* Serve the crowd in the next turn of the loop. Whatever has stopped one member may stop all the
+ * others in this turn, so none should start yet. */
 static void serve_soon(struct rlk_crowd *crowd)
 {
 	if (!crowd->serve.armed) {
@@ -420,7 +424,8 @@ static void serve_soon(struct rlk_crowd *crowd)
 	rlk_crowd_free_if_empty(crowd);
 }
 
-/* An acquire always has a lock whose callback is to come. It keeps its seat until it ends. */
+/* An acquire must always have a lock with a pending callback, so it parks its seat when it is not
+ * asking for any slot. The seat stays parked until the acquire finishes. */
 static void take_seat_if_idle(struct rlk_slots *slots)
 {
 	enum rlk_slot_state state = slots->seat.state;
@@ -467,7 +472,7 @@ int rlk_slots_acquire(struct rlk_slots *slots, uint64_t wait_ms)
 	}
 	take_seat_if_idle(slots);
 	if (slots->ended) {
-		leave(slots); /* The callback of the seat reports it. */
+		leave(slots); /* The seat's callback reports the outcome. */
 	}
 	return 0;
 }
@@ -483,7 +488,8 @@ void rlk_slots_cancel(struct rlk_slots *slots)
 	}
 }
 
-/* The slot gets its next waiter before the user is told, so that the lease can be handed over. */
+/* The slot gets its next waiter before the user is notified, so that the lease can be handed
+ * over. */
 static void granted(struct rlk_slot *slot)
 {
 	struct rlk_crowd *crowd = slot->slots->crowd;
@@ -503,7 +509,7 @@ static void refused(struct rlk_slot *slot, int status)
 	struct rlk_crowd *crowd = slots->crowd;
 
 	slot->state = RLK_SLOT_IDLE;
-	/* A wait that ends before its time has given up on a quorum, which all slots need. */
+	/* A wait that fails before its deadline has found no quorum, which all slots need. */
 	if (weight_of(status) == 0 || slot == &slots->seat ||
 	    (is_waiting(slots) && left_ms(slots) > 0)) {
 		end_acquire(slot, status);
@@ -523,11 +529,11 @@ static void refused(struct rlk_slot *slot, int status)
 	}
 }
 
-static void tell_if_ended(struct rlk_slots *slots)
+static void report_if_ended(struct rlk_slots *slots)
 {
 	if (slots->ended) {
 		slots->ended = false;
-		slots->user->done(slots->witness, slots->status);
+		slots->user->done(slots->outcome_slot, slots->status);
 	}
 }
 
@@ -545,7 +551,7 @@ bool rlk_slot_answered(struct rlk_slot *slot, int status)
 	} else {
 		refused(slot, status);
 	}
-	tell_if_ended(slot->slots);
+	report_if_ended(slot->slots);
 	return true;
 }
 
@@ -558,7 +564,7 @@ void rlk_slot_vacated(struct rlk_slot *slot)
 	if (awaited && !ask(slot)) {
 		serve_soon(crowd);
 	}
-	tell_if_ended(slot->slots);
+	report_if_ended(slot->slots);
 }
 
 void rlk_slots_init(struct rlk_slots *slots, struct rlk_lock *seat,

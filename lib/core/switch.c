@@ -1,8 +1,8 @@
 /* switch.c - an address that passes to a server with other data.
  *
  * The restart guard asks whether a server has kept its data. A standby that takes over an address
- * has, but it knows nothing of the leases that were granted there. Only a client that has logged in
- * to both servers can tell, so it remembers the *occupant* of each address:
+ * has kept its own, but it knows nothing of the leases that were granted there. Only a client that
+ * has logged in to both servers can tell, so it remembers the *occupant* of each address:
  *
  *   the login finds                                         which is
  *   the same process, or the same data                      a reconnection or a durable restart
@@ -11,8 +11,8 @@
  *   anything else                                           a *switch*
  *
  * After a switch, the client treats the server as if it had lost its data at this login, because
- * other clients may have used the previous one until then. The way back is a switch, too. Nothing
- * is written to the server, or one client's stale DNS answer would stop all the others.
+ * other clients may have used the previous one until then. Switching back counts as another switch.
+ * Nothing is written to the server, or one client's stale DNS answer would stop all the others.
  *
  * A group has terms instead (term.c), and a server without a run_id cannot be recognized. */
 #include "switch.h"
@@ -23,7 +23,7 @@
 #include "guard.h"
 #include "validity.h"
 
-/* Test servers start from a file with this born, which says nothing about their age. */
+/* Test servers start from a file with this born time, which does not reflect their age. */
 #define SEEDED_BORN_US 1
 
 static bool is_same(const struct rlk_occupant *known, const struct rlk_enrolment *enrolment)
@@ -40,7 +40,7 @@ static bool leads_to(const struct rlk_node *node, const struct rlk_occupant *occ
 	return node->run_id[0] != '\0' && strcmp(node->run_id, occupant->run_id) == 0;
 }
 
-/* Is @other a plain node of every list that @node is in? */
+/* Returns true if @other is a plain node, not a group, and is in every list that @node is in. */
 static bool covers(const struct rlk_node *other, const struct rlk_node *node)
 {
 	const uint32_t *lists = node->cluster->given.nodes;
@@ -68,7 +68,8 @@ static void trade(struct rlk_node *a, struct rlk_node *b)
 	b->occupant = of_a;
 }
 
-/* Returns NULL if the server is new to a list of the node. */
+/* Returns the known occupant that the login has found, or NULL if the server is new to one of the
+ * node's lists. */
 static struct rlk_occupant *recognize(struct rlk_node *node, const struct rlk_enrolment *enrolment)
 {
 	unsigned i;
@@ -90,8 +91,8 @@ static struct rlk_occupant *recognize(struct rlk_node *node, const struct rlk_en
 	return NULL;
 }
 
-/* The occupant that a new server replaces, which is never one that another address still leads to.
- * Each trade gives one more node its own server, so the loop ends. */
+/* Returns the occupant that a new server replaces, which is never one that another address still
+ * leads to. Each trade gives one more node its own server, so the loop ends. */
 static struct rlk_occupant *find_replaced(struct rlk_node *node)
 {
 	unsigned i = 0;
@@ -108,7 +109,7 @@ static struct rlk_occupant *find_replaced(struct rlk_node *node)
 	return &node->occupant;
 }
 
-/* For how long the process or its data has existed, at least. */
+/* Returns a lower bound for the age of the process or of its data, whichever is older. */
 static uint64_t age_us(const struct rlk_enrolment *enrolment)
 {
 	uint64_t data_us = rlk_until(enrolment->node_now_us, enrolment->born_us);
@@ -145,7 +146,8 @@ static void hold_back(struct rlk_node *node, const struct rlk_occupant *occupant
 	}
 }
 
-/* The server may also have an address in the other list, and vote for both lists under that one. */
+/* Apply the guard after a switch to every node that leads to the new server. That server may also
+ * have an address in the other list, and vote for both lists under that address. */
 static void apply(struct rlk_cluster *cluster, uint64_t now_us)
 {
 	unsigned i, k;

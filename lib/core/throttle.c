@@ -1,15 +1,16 @@
 /* throttle.c - limit how many waiting locks ask the nodes at the same time.
  *
- * A node answers some ten thousand scripts in a second. If a hundred thousand were sent at once,
- * the last one would be answered long after the node timeout, and healthy nodes would be taken for
- * silent ones. So a waiting lock begins a round only while a quorum of the nodes keeps up; the
- * other locks are admitted in order, with a look every millisecond. At least one lock begins at
- * each look, so that other requests of this client cannot starve them.
+ * A node answers on the order of ten thousand scripts per second. If a hundred thousand were sent
+ * at once, the last one would be answered long after the node timeout, and healthy nodes would
+ * appear to be unresponsive. So a waiting lock begins a round only while a quorum of the nodes
+ * keeps up. The other locks are queued, and a timer starts them in order. It fires every
+ * millisecond and starts at least one lock each time, so that other requests of this client cannot
+ * starve them.
  *
  * A slower minority is still asked, until it reaches max_in_flight or becomes suspect.
  *
- * Only the beginning of a round is held up, and only for locks that wait. An attempt that is made
- * once, a renewal, a confirmation and a release never wait behind a crowd. */
+ * Only the beginning of a round is delayed, and only for locks that wait. An acquire that does not
+ * wait, a renewal, a confirmation and a release are never throttled. */
 #include "throttle.h"
 
 #include "early_votes.h"
@@ -17,10 +18,10 @@
 #include "validity.h"
 #include "votes.h"
 
-/* How often to look whether the nodes have caught up. */
-#define PACE_LOOK_US 1000
+/* How often to check whether the nodes have caught up. */
+#define CHECK_INTERVAL_US 1000
 
-/* Nodes that are silent are not asked. */
+/* A suspect node does not count as busy, because it is not asked. */
 bool rlk_throttle_is_full(const struct rlk_cluster *cluster)
 {
 	struct rlk_lists needed;
@@ -46,20 +47,21 @@ void rlk_throttle_leave(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
-	if (!lock->acquiring.awaits_admission) {
+	if (!lock->acquiring.throttled) {
 		return;
 	}
-	lock->acquiring.awaits_admission = false;
-	rlk_queue_remove(&cluster->paced, lock);
-	if (cluster->paced.first == NULL) {
-		rlk_timer_stop(&cluster->timers, &cluster->pace);
+	lock->acquiring.throttled = false;
+	rlk_queue_remove(&cluster->throttled, lock);
+	if (cluster->throttled.first == NULL) {
+		rlk_timer_stop(&cluster->timers, &cluster->throttle_alarm);
 	}
 }
 
 void rlk_throttle_rearm(struct rlk_cluster *cluster, uint64_t now_us)
 {
-	if (cluster->paced.first != NULL && !cluster->pace.armed) {
-		rlk_timer_set(&cluster->timers, &cluster->pace, rlk_later(now_us, PACE_LOOK_US));
+	if (cluster->throttled.first != NULL && !cluster->throttle_alarm.armed) {
+		rlk_timer_set(&cluster->timers, &cluster->throttle_alarm,
+			      rlk_later(now_us, CHECK_INTERVAL_US));
 	}
 }
 
@@ -67,14 +69,14 @@ bool rlk_throttle_wait(struct rlk_lock *lock)
 {
 	struct rlk_cluster *cluster = lock->cluster;
 
-	if (!lock->acquiring.awaits_admission) {
-		if (cluster->paced.first == NULL && !rlk_throttle_is_full(cluster)) {
+	if (!lock->acquiring.throttled) {
+		if (cluster->throttled.first == NULL && !rlk_throttle_is_full(cluster)) {
 			return false;
 		}
-		/* The lock is not in the local queue, whose links this queue shares: a lock there
-		 * does not ask. */
-		lock->acquiring.awaits_admission = true;
-		rlk_queue_append(&cluster->paced, lock);
+		/* This queue shares its links with the local queue. A lock is never in both,
+		 * because a lock in the local queue does not ask the nodes. */
+		lock->acquiring.throttled = true;
+		rlk_queue_append(&cluster->throttled, lock);
 		rlk_throttle_rearm(cluster, rlk_now(cluster));
 	}
 	rlk_lock_wake_at(lock, RLK_NEVER);

@@ -1,4 +1,4 @@
-/* throttle.h - how many waiting locks may ask at once. */
+/* throttle.h - limit how many waiting locks ask the nodes at the same time. */
 #ifndef RLK_THROTTLE_H
 #define RLK_THROTTLE_H
 
@@ -8,17 +8,17 @@
 struct rlk_cluster;
 struct rlk_lock;
 
-/* A node with this many unanswered requests does not keep up. */
+/* The upper limit of config.pace, the number of unanswered requests at which a node is busy. */
 #define RLK_PACE_MOST 512
 
-/* The lock, which is between two rounds, wants to ask all nodes. True: other locks want that, too,
- * and the lock has to wait behind them. */
+/* Call before a waiting lock begins a round. Returns true if the lock is throttled, which means
+ * that it has been queued and must not ask the nodes yet. */
 bool rlk_throttle_wait(struct rlk_lock *lock);
-/* The lock no longer waits for admission: it has given up, or begins its round. */
+/* Remove the lock from the throttle's queue, because it has given up or begins its round. */
 void rlk_throttle_leave(struct rlk_lock *lock);
-/* Must the next lock wait? */
+/* Returns true if so many nodes are busy that the next lock must wait. */
 bool rlk_throttle_is_full(const struct rlk_cluster *cluster);
-/* Set the alarm for the locks that wait, if there are any. */
+/* Set the throttle's alarm, if any locks are queued. */
 void rlk_throttle_rearm(struct rlk_cluster *cluster, uint64_t now_us);
 
 #endif

@@ -1,26 +1,26 @@
-/* token_ttl.c - the TTL in an owner token, for a process that goes on with the lease. */
+/* token_ttl.c - encode the TTL in an owner token. token_ttl.h describes the format. */
 #include "token_ttl.h"
 
 #include <string.h>
 
 #include "ports.h"
 
-/* One in 65,536 tokens that tell no TTL has these letters by chance. */
-#define SIGN "ttls"
-#define SIGN_LEN (sizeof SIGN - 1)
-#define CODE_LEN 4 /* Letters: a number below 1000, and how many zeros follow it. */
-#define TELLS_AT (RLK_TOKEN_LEN - SIGN_LEN - CODE_LEN)
+/* One in 65,536 tokens without a TTL has these letters by chance. */
+#define MARKER "ttls"
+#define MARKER_LEN (sizeof MARKER - 1)
+#define CODE_LEN 4 /* One letter for the count of zeros, and three for the number. */
+#define MARKER_AT (RLK_TOKEN_LEN - MARKER_LEN - CODE_LEN)
 
 void rlk_token_ttl_write(char *token, uint32_t ttl_ms)
 {
-	char *code = token + TELLS_AT + SIGN_LEN;
+	char *code = token + MARKER_AT + MARKER_LEN;
 	unsigned zeros = 0;
 	int i;
 
 	for (; ttl_ms >= 1000; ttl_ms /= 10) {
 		zeros++;
 	}
-	memcpy(token + TELLS_AT, SIGN, SIGN_LEN);
+	memcpy(token + MARKER_AT, MARKER, MARKER_LEN);
 	code[0] = RLK_TOKEN_LETTERS[zeros];
 	for (i = CODE_LEN - 1; i > 0; i--) {
 		code[i] = RLK_TOKEN_LETTERS[ttl_ms & 15];
@@ -34,12 +34,12 @@ uint32_t rlk_token_ttl_read(const char *token, size_t len)
 	unsigned digits[CODE_LEN], i;
 	uint64_t ttl_ms;
 
-	if (len != RLK_TOKEN_LEN || memcmp(token + TELLS_AT, SIGN, SIGN_LEN) != 0) {
+	if (len != RLK_TOKEN_LEN || memcmp(token + MARKER_AT, MARKER, MARKER_LEN) != 0) {
 		return 0;
 	}
 	for (i = 0; i < CODE_LEN; i++) {
 		/* NOLINTNEXTLINE(*-not-null-terminated-result): NUL must not match. */
-		letter = memchr(RLK_TOKEN_LETTERS, token[TELLS_AT + SIGN_LEN + i], 16);
+		letter = memchr(RLK_TOKEN_LETTERS, token[MARKER_AT + MARKER_LEN + i], 16);
 		if (letter == NULL) {
 			return 0;
 		}

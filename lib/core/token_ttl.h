@@ -1,8 +1,8 @@
-/* token_ttl.h - the TTL in an owner token, for a process that goes on with the lease.
+/* token_ttl.h - encode the TTL in an owner token, for a process that adopts the lease.
  *
- * Only the token goes from `redlock lock` to `redlock extend`, and the key on the nodes shows only
- * the time that is left. So a lock with the option ttl_in_token has the TTL in ms, to three digits,
- * in place of the last eight random letters (g is 0, v is 15):
+ * Only the token is passed from `redlock lock` to `redlock extend`, and the key on the nodes shows
+ * only the time that is left. So a lock with the option ttl_in_token stores the TTL in ms, to three
+ * significant digits, in the last eight letters of its token (g is 0, v is 15):
  *
  *   4  "ttls"
  *   1  how many zeros follow the number
@@ -15,9 +15,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* @token has RLK_TOKEN_LEN letters. */
+/* Encode @ttl_ms in @token, which must have RLK_TOKEN_LEN letters. */
 void rlk_token_ttl_write(char *token, uint32_t ttl_ms);
-/* 0: the token has no TTL in it. */
+/* Returns the TTL in ms, or 0 if the token does not contain one. */
 uint32_t rlk_token_ttl_read(const char *token, size_t len);
 
 #endif

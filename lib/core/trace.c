@@ -1,4 +1,4 @@
-/* trace.c - decisions in words, to find faults. */
+/* trace.c - log the core's decisions, for debugging. */
 #include <stdarg.h>
 #include <stdio.h>
 

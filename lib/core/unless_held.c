@@ -1,5 +1,4 @@
-/* unless_held.c - the option unless_held: fail an acquire if the lock is taken, which means that
- * another owner has won it.
+/* unless_held.c - the option unless_held: fail an acquire if another owner has won the lock.
  *
  * Several machines ask for the lock in order to run one job. The job must not run twice, and if it
  * runs nowhere, some machine has to report an error.
@@ -8,12 +7,12 @@
  * votes. So after its first failed attempt, the lock reads the key on all nodes at increasing
  * intervals. Each such survey is called a *look*, and answers two separate questions.
  *
- * May this machine still run the job? A node becomes *suspect* if it has refused the lock, or shows
- * a key that may be part of a lease. It is cleared when it is read without such a key, or when a
- * quorum rules out every lease; a failed read clears nothing. While any node is suspect, the lock
- * is *in doubt*, and is held back: it leaves the queues and starts no attempt. A long doubt may
- * have been a run of the job, so the acquire fails with REDLOCK_ENOQUORUM when that doubt ends.
- * This does not depend on whose keys they are, so one owner cannot hide another.
+ * May this machine still run the job? A node becomes *doubtful* if it has refused the lock, or
+ * shows a key that may be part of a lease. It is cleared when it is read without such a key, or
+ * when a quorum rules out every lease; a failed read clears nothing. While any node is doubtful,
+ * the lock is *in doubt*, and is held back: it leaves the queues and starts no attempt. A long
+ * doubt may have been a run of the job, so the acquire fails with REDLOCK_ENOQUORUM when that doubt
+ * ends. This does not depend on whose keys they are, so one owner cannot hide another.
  *
  * May it skip the job? Only if one owner, the *rival*, is seen on a quorum twice, a node timeout
  * apart. Nothing else makes the acquire fail with REDLOCK_EHELD. Losing track of a rival only
@@ -50,22 +49,22 @@ static bool has_owner(const struct rlk_finding *finding, const char *text, size_
 	return finding->owner_len == len && memcmp(finding->owner, text, len) == 0;
 }
 
-/* Is this the key of the lock's attempt, or one that this client is releasing? */
+/* Returns true if the key belongs to the lock's attempt, or this client is releasing it. */
 static bool is_ours(const struct rlk_unless_held_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
-	const struct rlk_lock *lock = look->taken->lock;
+	const struct rlk_lock *lock = look->check->lock;
 
 	return (lock->config.token_len > 0 &&
 		has_owner(finding, lock->config.token, lock->config.token_len)) ||
 	       (lock->attempt != NULL &&
 		has_owner(finding, lock->attempt->token, lock->attempt->token_len)) ||
-	       rlk_attempt_owed_part(&lock->cluster->nodes[node], look->taken->key, finding->owner,
+	       rlk_attempt_owed_part(&lock->cluster->nodes[node], look->check->key, finding->owner,
 				     finding->owner_len);
 }
 
-/* Does another owner have the key on this node? A key without a TTL is not a lock, and the readers'
- * shared value does not prove that any one reader has a quorum. */
+/* Returns true if another owner has the key on this node. A key without a TTL is not a lock, and
+ * the readers' shared value does not prove that any one reader has a quorum. */
 static bool has_other_owner(const struct rlk_unless_held_look *look, unsigned node)
 {
 	const struct rlk_finding *finding = &look->survey.findings[node];
@@ -98,9 +97,9 @@ static uint32_t find_keys(const struct rlk_unless_held_look *look)
 	return keys;
 }
 
-/* Are @voters a quorum for @owner? A holder may use only one of our two lists of nodes. However,
- * two clients that have split the votes may also have one list each, so a majority of one list is
- * enough only if no third owner has a key. */
+/* Returns true if @voters are a quorum for @owner. A holder may use only one of our two lists of
+ * nodes. However, two clients that have split the votes may also have one list each, so a majority
+ * of one list is enough only if no third owner has a key. */
 static bool is_quorum(const struct rlk_unless_held_look *look, const struct rlk_finding *owner,
 		      uint32_t voters)
 {
@@ -119,43 +118,44 @@ static bool is_quorum(const struct rlk_unless_held_look *look, const struct rlk_
 	return rlk_lists_any_agrees(&survey->cluster->lists, voters);
 }
 
-/* Has the node's connection broken during this acquire? Another server may answer now. */
-static bool may_have_changed(const struct rlk_unless_held *taken, const struct rlk_node *node)
+/* Returns true if the node's connection has broken during this acquire, so that another server may
+ * be answering now. */
+static bool may_have_changed(const struct rlk_unless_held *check, const struct rlk_node *node)
 {
-	return node->lost_us >= taken->lock->asked_us;
+	return node->lost_us >= check->lock->asked_us;
 }
 
 /* A release goes to the node's current server, but another node may lead to the former one: if
  * addresses have changed places, or if the other list has the former master of a group. */
-static bool may_have_left_key(const struct rlk_unless_held *taken, const struct rlk_node *node)
+static bool may_have_left_key(const struct rlk_unless_held *check, const struct rlk_node *node)
 {
-	return node->moved_us >= taken->lock->asked_us ||
+	return node->moved_us >= check->lock->asked_us ||
 	       (node->term.group != NULL && node->cluster->given.nodes[1] != 0 &&
-		may_have_changed(taken, node));
+		may_have_changed(check, node));
 }
 
 /* Returns true if this lock is held back, and its own keys cannot form a quorum, even
  * counting those whose release is still pending. */
-static bool has_withdrawn(const struct rlk_unless_held *taken)
+static bool has_withdrawn(const struct rlk_unless_held *check)
 {
-	const struct rlk_cluster *cluster = taken->lock->cluster;
-	uint32_t unreleased = taken->lock->name->strays;
+	const struct rlk_cluster *cluster = check->lock->cluster;
+	uint32_t unreleased = check->lock->name->strays;
 	unsigned i;
 
 	for (i = 0; i < cluster->node_count; i++) {
 		unreleased |=
-			(uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], taken->key, NULL, 0)
+			(uint32_t)rlk_attempt_owed_part(&cluster->nodes[i], check->key, NULL, 0)
 			<< i;
-		unreleased |= (uint32_t)may_have_left_key(taken, &cluster->nodes[i]) << i;
+		unreleased |= (uint32_t)may_have_left_key(check, &cluster->nodes[i]) << i;
 	}
-	return taken->suspects != 0 && taken->lock->attempt == NULL &&
+	return check->doubtful != 0 && check->lock->attempt == NULL &&
 	       !rlk_lists_any_agrees(&cluster->lists, unreleased);
 }
 
 /* ---- May this machine still run the job? ----------------------------------------------------- */
 
 /* Returns the nodes that this look clears, unless they have a key. */
-static uint32_t find_cleared(const struct rlk_unless_held *taken, const struct rlk_survey *survey)
+static uint32_t find_cleared(const struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
 	uint32_t cleared = rlk_holder_intact_nodes(survey);
 
@@ -164,7 +164,7 @@ static uint32_t find_cleared(const struct rlk_unless_held *taken, const struct r
 	}
 	for (unsigned i = 0; i < survey->node_count; i++) {
 		if (survey->findings[i].guarded &&
-		    may_have_changed(taken, &survey->cluster->nodes[i])) {
+		    may_have_changed(check, &survey->cluster->nodes[i])) {
 			cleared &= ~(UINT32_C(1) << i);
 		}
 	}
@@ -173,28 +173,28 @@ static uint32_t find_cleared(const struct rlk_unless_held *taken, const struct r
 
 /* A doubt is too long if keys are still there after the time that an attempt can take, which
  * includes waiting for a connection. Whatever the looks show, it is too long after half a TTL. */
-static void update_doubt(struct rlk_unless_held *taken, const struct rlk_unless_held_look *look,
+static void update_doubt(struct rlk_unless_held *check, const struct rlk_unless_held_look *look,
 			 uint32_t keys, bool is_handover)
 {
 	const struct rlk_survey *survey = &look->survey;
 	const struct rlk_config *config = &survey->cluster->config;
 	uint64_t attempt_us = rlk_us(config->connect_timeout_ms) + rlk_us(config->node_timeout_ms);
-	uint64_t half_ttl_us = rlk_us(taken->lock->config.ttl_ms) / 2;
+	uint64_t half_ttl_us = rlk_us(check->lock->config.ttl_ms) / 2;
 
-	if (taken->suspects != 0 && rlk_until(look->read_us, taken->asked_us) >= half_ttl_us) {
-		taken->may_have_run = true;
+	if (check->doubtful != 0 && rlk_until(look->read_us, check->asked_us) >= half_ttl_us) {
+		check->may_have_run = true;
 	}
-	if (taken->suspects == 0 || is_handover) {
-		taken->asked_us = survey->start_us;
-		taken->seen_us = rlk_now(survey->cluster);
-		taken->pause_us = keys != 0 ? LOOK_MIN_US : taken->pause_us;
+	if (check->doubtful == 0 || is_handover) {
+		check->asked_us = survey->start_us;
+		check->seen_us = rlk_now(survey->cluster);
+		check->pause_us = keys != 0 ? LOOK_MIN_US : check->pause_us;
 	}
-	if (keys != 0 && rlk_until(survey->start_us, taken->seen_us) >= attempt_us) {
-		taken->may_have_run = true;
+	if (keys != 0 && rlk_until(survey->start_us, check->seen_us) >= attempt_us) {
+		check->may_have_run = true;
 	}
-	taken->suspects |= look->refusers;
-	taken->suspects &= ~find_cleared(taken, survey);
-	taken->suspects |= keys;
+	check->doubtful |= look->refusers;
+	check->doubtful &= ~find_cleared(check, survey);
+	check->doubtful |= keys;
 }
 
 /* ---- May it skip the job? -------------------------------------------------------------------- */
@@ -251,26 +251,26 @@ static enum sighting follow_rival(struct rlk_rival *rival, const struct rlk_unle
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-/* Have error replies prevented every look from reading a quorum for a node timeout? Waiting does
- * not fix a missing permission, for example. Errors from a node that cannot vote, such as one that
- * is loading its data, do not count: that is an outage, which may be temporary. */
-static bool errors_persist(struct rlk_unless_held *taken, const struct rlk_survey *survey)
+/* Returns true if error replies have prevented every look from reading a quorum for a node timeout.
+ * Waiting does not fix a missing permission, for example. Errors from a node that cannot vote, such
+ * as one that is loading its data, do not count: that is an outage, which may be temporary. */
+static bool errors_persist(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
 	const struct rlk_cluster *cluster = survey->cluster;
-	uint32_t failed = 0, witnesses = rlk_holder_intact_nodes(survey);
+	uint32_t failed = 0, intact = rlk_holder_intact_nodes(survey);
 	unsigned i;
 
 	for (i = 0; i < survey->node_count; i++) {
 		failed |= (uint32_t)(survey->findings[i].failed && survey->findings[i].may_vote)
 			  << i;
 	}
-	if (rlk_lists_agree(&cluster->lists, witnesses) ||
-	    !rlk_lists_agree(&cluster->lists, witnesses | failed)) {
-		taken->errors_since_us = RLK_NEVER;
-	} else if (taken->errors_since_us == RLK_NEVER) {
-		taken->errors_since_us = survey->start_us;
+	if (rlk_lists_agree(&cluster->lists, intact) ||
+	    !rlk_lists_agree(&cluster->lists, intact | failed)) {
+		check->errors_since_us = RLK_NEVER;
+	} else if (check->errors_since_us == RLK_NEVER) {
+		check->errors_since_us = survey->start_us;
 	}
-	return rlk_until(survey->start_us, taken->errors_since_us) >=
+	return rlk_until(survey->start_us, check->errors_since_us) >=
 	       rlk_us(cluster->config.node_timeout_ms);
 }
 
@@ -295,28 +295,28 @@ static void report_look(struct rlk_lock *lock, const struct rlk_survey *survey)
 
 /* A lock that is held back makes no attempts, so only a look can show that the outage of its last
  * attempt is over. */
-static bool shows_end_of_outage(const struct rlk_unless_held *taken)
+static bool shows_end_of_outage(const struct rlk_unless_held *check)
 {
-	const struct rlk_lock *lock = taken->lock;
+	const struct rlk_lock *lock = check->lock;
 
 	return lock->state == RLK_PAUSING && lock->acquiring.last_status == REDLOCK_ENOQUORUM &&
-	       rlk_lists_agree(&lock->cluster->lists, taken->rival.voters);
+	       rlk_lists_agree(&lock->cluster->lists, check->rival.voters);
 }
 
-static void decide(struct rlk_unless_held *taken, const struct rlk_unless_held_look *look)
+static void decide(struct rlk_unless_held *check, const struct rlk_unless_held_look *look)
 {
-	struct rlk_lock *lock = taken->lock;
-	enum sighting sighting = follow_rival(&taken->rival, look);
+	struct rlk_lock *lock = check->lock;
+	enum sighting sighting = follow_rival(&check->rival, look);
 	uint32_t keys = find_keys(look);
 	bool in_doubt, is_blind, is_unreadable, is_too_late, reports;
 
-	update_doubt(taken, look, keys, sighting == SEES_HANDOVER);
-	in_doubt = taken->suspects != 0;
+	update_doubt(check, look, keys, sighting == SEES_HANDOVER);
+	in_doubt = check->doubtful != 0;
 	is_blind = in_doubt && keys == 0;
-	is_unreadable = errors_persist(taken, &look->survey) && in_doubt;
-	is_too_late = taken->may_have_run && !in_doubt;
+	is_unreadable = errors_persist(check, &look->survey) && in_doubt;
+	is_too_late = check->may_have_run && !in_doubt;
 	reports = is_unreadable || is_blind || (lock->acquiring.blind && !is_too_late);
-	if (shows_end_of_outage(taken)) {
+	if (shows_end_of_outage(check)) {
 		rlk_votes_note_why(lock, REDLOCK_EHELD);
 		reports = true;
 	}
@@ -328,7 +328,7 @@ static void decide(struct rlk_unless_held *taken, const struct rlk_unless_held_l
 	} else if (lock->acquiring.only_confirms && !in_doubt) {
 		rlk_lock_end(lock, REDLOCK_ETIMEDOUT);
 	} else {
-		taken->rival.key.held &= in_doubt;
+		check->rival.key.held &= in_doubt;
 		lock->acquiring.blind = is_blind;
 		rlk_lock_hold_back(lock, in_doubt);
 	}
@@ -339,31 +339,31 @@ static void decide(struct rlk_unless_held *taken, const struct rlk_unless_held_l
 
 /* ---- A look at the nodes --------------------------------------------------------------------- */
 
-static void schedule_look(struct rlk_unless_held *taken)
+static void schedule_look(struct rlk_unless_held *check)
 {
-	struct rlk_cluster *cluster = taken->lock->cluster;
-	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, taken->pause_us);
+	struct rlk_cluster *cluster = check->lock->cluster;
+	uint64_t now_us = rlk_now(cluster), at_us = rlk_later(now_us, check->pause_us);
 	uint64_t timeout_us =
-		rlk_later(taken->rival.seen_us, rlk_us(cluster->config.node_timeout_ms));
+		rlk_later(check->rival.seen_us, rlk_us(cluster->config.node_timeout_ms));
 
-	if (taken->rival.key.held && now_us < timeout_us && timeout_us < at_us) {
+	if (check->rival.key.held && now_us < timeout_us && timeout_us < at_us) {
 		at_us = timeout_us;
 	}
-	taken->pause_us = 2 * taken->pause_us < LOOK_MAX_US ? 2 * taken->pause_us : LOOK_MAX_US;
-	rlk_timer_set(&cluster->timers, &taken->timer, at_us);
+	check->pause_us = 2 * check->pause_us < LOOK_MAX_US ? 2 * check->pause_us : LOOK_MAX_US;
+	rlk_timer_set(&cluster->timers, &check->timer, at_us);
 }
 
 /* Once a quorum has replied, limit the wait for the other nodes. Otherwise a hung node could delay
  * the look until a split vote is mistaken for a missed lease. There is no limit if the job may
  * have run already, because a slow node may be needed to confirm the rival. */
-static void set_look_deadline(struct rlk_unless_held *taken, const struct rlk_survey *survey)
+static void set_look_deadline(struct rlk_unless_held *check, const struct rlk_survey *survey)
 {
 	struct rlk_cluster *cluster = survey->cluster;
 
-	if (!taken->timer.armed && !taken->may_have_run &&
+	if (!check->timer.armed && !check->may_have_run &&
 	    rlk_lists_agree(&cluster->lists, rlk_holder_intact_nodes(survey))) {
-		rlk_timer_set(&cluster->timers, &taken->timer,
-			      rlk_later(rlk_now(cluster), rlk_us(taken->lock->config.ttl_ms) / 8));
+		rlk_timer_set(&cluster->timers, &check->timer,
+			      rlk_later(rlk_now(cluster), rlk_us(check->lock->config.ttl_ms) / 8));
 	}
 }
 
@@ -374,17 +374,17 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 {
 	struct rlk_unless_held_look *look = look_of(survey);
 
-	if (look->taken == NULL) {
+	if (look->check == NULL) {
 		return;
 	}
 	if (answer->kind == RLK_VALUE || answer->kind == RLK_ERROR) {
 		look->read_us = rlk_now(survey->cluster);
 	}
-	set_look_deadline(look->taken, survey);
+	set_look_deadline(look->check, survey);
 	if (has_other_owner(look, node) &&
 	    rlk_lists_agree(&survey->cluster->lists,
 			    find_voters(survey, node) &
-				    (look->taken->rival.voters != 0 ? look->taken->rival.voters
+				    (look->check->rival.voters != 0 ? look->check->rival.voters
 								    : UINT32_MAX))) {
 		rlk_survey_settle(survey);
 	}
@@ -393,17 +393,17 @@ static void on_survey_answer(struct rlk_survey *survey, unsigned node,
 static void on_survey_done(struct rlk_survey *survey, bool closed)
 {
 	struct rlk_unless_held_look *look = look_of(survey);
-	struct rlk_unless_held *taken = look->taken;
+	struct rlk_unless_held *check = look->check;
 
-	if (taken == NULL) {
+	if (check == NULL) {
 		return;
 	}
-	if (!closed && rlk_lock_wants(taken->lock)) {
-		decide(taken, look);
-		schedule_look(taken);
+	if (!closed && rlk_lock_wants(check->lock)) {
+		decide(check, look);
+		schedule_look(check);
 	}
-	taken->look = NULL;
-	look->taken = NULL;
+	check->look = NULL;
+	look->check = NULL;
 }
 
 static void free_look(struct rlk_survey *survey)
@@ -424,9 +424,9 @@ static void collect_refusals(struct rlk_unless_held_look *look, struct rlk_lock 
 }
 
 /* Returns false if memory cannot be allocated. */
-static bool start_look(struct rlk_unless_held *taken)
+static bool start_look(struct rlk_unless_held *check)
 {
-	struct rlk_cluster *cluster = taken->lock->cluster;
+	struct rlk_cluster *cluster = check->lock->cluster;
 	struct rlk_unless_held_look *look = cluster->ports->alloc(
 		cluster->world,
 		offsetof(struct rlk_unless_held_look, survey) + rlk_survey_size(cluster));
@@ -434,15 +434,15 @@ static bool start_look(struct rlk_unless_held *taken)
 	if (look == NULL) {
 		return false;
 	}
-	look->taken = taken;
-	collect_refusals(look, taken->lock);
-	look->has_withdrawn = has_withdrawn(taken);
+	look->check = check;
+	collect_refusals(look, check->lock);
+	look->has_withdrawn = has_withdrawn(check);
 	look->survey.tries = cluster->config.may_change;
 	look->survey.heard = on_survey_answer;
 	look->survey.done = on_survey_done;
 	look->survey.gone = free_look;
-	taken->look = look;
-	rlk_survey_start(&look->survey, cluster, rlk_name_hold(taken->key));
+	check->look = look;
+	rlk_survey_start(&look->survey, cluster, rlk_name_hold(check->key));
 	return true;
 }
 
@@ -458,48 +458,48 @@ static bool needs_looks(const struct rlk_lock *lock)
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
-	struct rlk_unless_held *taken = RLK_CONTAINER_OF(timer, struct rlk_unless_held, timer);
-	struct rlk_lock *lock = taken->lock;
+	struct rlk_unless_held *check = RLK_CONTAINER_OF(timer, struct rlk_unless_held, timer);
+	struct rlk_lock *lock = check->lock;
 
 	if (!rlk_lock_wants(lock)) {
 		return;
 	}
-	if (taken->look != NULL) {
-		rlk_survey_settle(&taken->look->survey);
-	} else if (!needs_looks(lock) || !start_look(taken)) {
-		rlk_timer_set(&lock->cluster->timers, timer, rlk_later(now_us, taken->pause_us));
+	if (check->look != NULL) {
+		rlk_survey_settle(&check->look->survey);
+	} else if (!needs_looks(lock) || !start_look(check)) {
+		rlk_timer_set(&lock->cluster->timers, timer, rlk_later(now_us, check->pause_us));
 	}
 }
 
-void rlk_unless_held_init(struct rlk_unless_held *taken, struct rlk_lock *lock,
+void rlk_unless_held_init(struct rlk_unless_held *check, struct rlk_lock *lock,
 			  struct rlk_name *key)
 {
-	taken->timer.fire = on_timer;
-	taken->lock = lock;
-	taken->key = key;
+	check->timer.fire = on_timer;
+	check->lock = lock;
+	check->key = key;
 }
 
-void rlk_unless_held_begin(struct rlk_unless_held *taken)
+void rlk_unless_held_begin(struct rlk_unless_held *check)
 {
-	struct rlk_lock *lock = taken->lock;
+	struct rlk_lock *lock = check->lock;
 
-	taken->pause_us = LOOK_MIN_US;
-	taken->rival = (struct rlk_rival){0};
-	taken->suspects = 0;
-	taken->may_have_run = false;
-	taken->errors_since_us = RLK_NEVER;
+	check->pause_us = LOOK_MIN_US;
+	check->rival = (struct rlk_rival){0};
+	check->doubtful = 0;
+	check->may_have_run = false;
+	check->errors_since_us = RLK_NEVER;
 	lock->acquiring.only_confirms = lock->acquiring.deadline_us == 0;
 	if (lock->name->keeper == NULL || lock->name->keeper == lock) {
 		lock->name->strays = 0; /* They belong to earlier acquires. */
 	}
-	schedule_look(taken);
+	schedule_look(check);
 }
 
-void rlk_unless_held_end(struct rlk_unless_held *taken)
+void rlk_unless_held_end(struct rlk_unless_held *check)
 {
-	rlk_timer_stop(&taken->lock->cluster->timers, &taken->timer);
-	if (taken->look != NULL) {
-		taken->look->taken = NULL;
-		taken->look = NULL;
+	rlk_timer_stop(&check->lock->cluster->timers, &check->timer);
+	if (check->look != NULL) {
+		check->look->check = NULL;
+		check->look = NULL;
 	}
 }

@@ -7,59 +7,63 @@
 
 #include "lock.h"
 
-/* No node has said anything yet. */
+/* Reset the recorded vote of every node. */
 void rlk_votes_clear(struct rlk_lock *lock);
-/* @now_us: the clock, read before anything is asked in this round. It waits until each node has
- * answered or was silent for the node timeout; lock->round.until_us may be set to end it sooner. */
+/* Begin a round. @now_us must have been read before any request of the round is made. The round
+ * waits until each node has answered or timed out, unless the caller sets lock->round.until_us to
+ * an earlier deadline. */
 void rlk_votes_open(struct rlk_lock *lock, uint64_t now_us);
 #define RLK_ALL_NODES UINT32_MAX
-/* Ask a set of nodes; returns which of them are asked. The others have no vote. */
+/* Send @op to a set of nodes, and return those that were asked. The others have no vote. */
 uint32_t rlk_votes_ask(struct rlk_lock *lock, uint32_t nodes, enum rlk_op op, uint64_t now_us);
 /* Set the lock's alarm to @at_us, or to the end of its round or wait, if that is sooner. */
 void rlk_lock_wake_at(struct rlk_lock *lock, uint64_t at_us);
-/* Is the time of the round up? Then close it: nodes that have not voted have no vote. */
+/* If the round's deadline has passed, close the round and return true. Nodes that have not voted
+ * count as failed. */
 bool rlk_votes_close_if_late(struct rlk_lock *lock, uint64_t now_us);
 
 void rlk_votes_note(struct rlk_lock *lock, unsigned node, enum rlk_vote ballot,
 		    enum redlock_vote vote, const struct rlk_request *request);
-/* The vote of a node that could not be asked, or did not answer. */
+/* Record that a node could not be asked, did not answer, or answered with an error. */
 void rlk_votes_note_failure(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind,
 			    const struct rlk_request *request);
-/* Note how long the node's key lives, or how long the node does not vote. */
+/* Record the remaining TTL of the node's key, or the time until the node may vote. */
 void rlk_votes_note_remaining(struct rlk_lock *lock, unsigned node, int64_t remaining_ms);
-/* The same, from the node's answer about another owner's key. */
+/* Record the remaining TTL from the node's answer about another owner's key. */
 void rlk_votes_note_expiry(struct rlk_lock *lock, unsigned node, const struct rlk_answer *answer);
-/* A node says in the round under way that the key is ours. If that is a vote for the lease, note
- * how long the key lives; returns whether it is. */
+/* Call when a node confirms our key in the current round. Returns true, and records how long the
+ * key is valid, if the answer counts as a vote for the lease. */
 bool rlk_votes_count(struct rlk_lock *lock, unsigned node);
-/* The node has refused: note @vote. */
+/* Record a refusal, which is reported as @vote. */
 void rlk_votes_note_refusal(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			    const struct rlk_request *request);
-/* As rlk_votes_count(), and note its vote: @vote, or why it has none. */
+/* Like rlk_votes_count(), but also record @vote, or the reason why the answer does not count. */
 void rlk_votes_note_ours(struct rlk_lock *lock, unsigned node, enum redlock_vote vote,
 			 const struct rlk_request *request);
 
-/* Why a round with the verdict RLK_REFUSED is lost: REDLOCK_EHELD or REDLOCK_ENOQUORUM. */
+/* Returns the status of a lost round, which is REDLOCK_EHELD or REDLOCK_ENOQUORUM. */
 int rlk_votes_why_refused(const struct rlk_lock *lock);
-/* Replies have shown what keeps the lock, and those queued behind it, from the lease. */
+/* Record @status as the reason why the lock, and those queued behind it, have no lease yet. */
 void rlk_votes_note_why(struct rlk_lock *lock, int status);
-/* What to report of a lock that goes on waiting; 0: nothing is known yet. */
+/* Returns the status to report for a lock that is still waiting, or 0 if none is known yet. */
 int rlk_votes_why_waiting(const struct rlk_lock *lock);
-/* The same for a lock whose wait ends between two rounds; 0: only an attempt can tell. */
+/* Like rlk_votes_why_waiting(), for a wait that times out between two rounds. Returns 0 if it takes
+ * an attempt to find the reason. */
 int rlk_votes_why_not_yet(const struct rlk_lock *lock);
-/* How long until enough of the nodes that refused are free, if they said so; or RLK_NEVER. */
+/* Returns the time until enough of the nodes that refused are free, or RLK_NEVER if unknown. */
 uint64_t rlk_votes_free_again_us(const struct rlk_lock *lock);
-/* There is no quorum of votes. Will other nodes say something within a moment? Then wait for them:
- * the attempt is decided again with each answer, and is lost when the alarm rings. */
+/* Call when a quorum has become impossible. Returns true if votes are outstanding, in which case
+ * the lock waits briefly for them. The attempt is evaluated again after each answer, and is lost
+ * when the alarm fires. */
 bool rlk_votes_wait_for_rest(struct rlk_lock *lock);
-/* The acquire ends with REDLOCK_ENOQUORUM: note what is known of the nodes that have not voted. */
+/* For an acquire that fails with REDLOCK_ENOQUORUM, record why nodes have not voted. */
 void rlk_votes_explain_outage(struct rlk_lock *lock);
-/* Complete the votes with what is known of the nodes that the last round has not heard from. */
+/* For a refused acquire, record what is known of the nodes without a vote in the last round. */
 void rlk_votes_explain_refusal(struct rlk_lock *lock);
-/* Outside a round: report @kind as the reason why the node has no vote. RLK_YES: its present state
- * is the reason, if there is any. */
+/* Outside a round, record @kind as the reason why the node has no vote. If @kind is RLK_YES, the
+ * reason, if any, is derived from the node's current state. */
 void rlk_votes_explain_node(struct rlk_lock *lock, unsigned node, enum rlk_answer_kind kind);
-/* The next pause, after one more failure. */
+/* Count one more failure, and return the pause before the next try. */
 uint64_t rlk_lock_backoff_us(struct rlk_lock *lock);
 
 #endif

@@ -1,6 +1,6 @@
 /* group.c - follows the master of a group, and lets it vote only while the group vouches for it.
  *
- * A master that has been replaced may go on granting locks for as long as it is cut off. Four rules
+ * A master that has been replaced may keep granting locks for as long as it is cut off. Four rules
  * make that harmless:
  *
  *   Majority    a master is confirmed when a majority of the witnesses names it (witnesses.c)
@@ -13,8 +13,8 @@
  *   new master             |--- 3 s ---|------------ max TTL -------------|----------
  *   old master  ------ may be trusted -|---- its leases may be valid -----|
  *
- * Majorities meet, and a witness does not go back to an older epoch. So once any client has
- * confirmed the new master, none can confirm the old one again. Nothing depends on elections,
+ * Any two majorities overlap, and a witness does not go back to an older epoch. So once any client
+ * has confirmed the new master, none can confirm the old one again. Nothing depends on elections,
  * replication or the servers' timeouts.
  *
  * Neither an address nor an epoch proves that this is still the same group, process or data. For
@@ -31,9 +31,9 @@
 #include "succession.h"
 
 #define POLL_US 1000000
-/* The interval while a voter is in trouble. */
-#define HURRY_US 250000
-/* A witness that keeps failing is asked at doubling intervals, up to HURRY_US times 2 to this. */
+/* The polling interval while a voter is down, failing or unconfirmed. */
+#define FAST_POLL_US 250000
+/* A failing witness is asked at doubling intervals, up to FAST_POLL_US << DOUBLINGS_MAX. */
 #define DOUBLINGS_MAX 2
 /* A timer that is later than this shows that the program has blocked the loop. */
 #define BLOCKED_US 50000
@@ -105,7 +105,7 @@ static void drop(struct rlk_group *group, struct rlk_witness *witness)
 static bool is_due(const struct rlk_group *group, const struct rlk_witness *witness)
 {
 	unsigned doublings = witness->failures < DOUBLINGS_MAX ? witness->failures : DOUBLINGS_MAX;
-	uint64_t pause_us = doublings > 0 ? (uint64_t)HURRY_US << doublings : 1;
+	uint64_t pause_us = doublings > 0 ? (uint64_t)FAST_POLL_US << doublings : 1;
 
 	/* The first failure may only mean that an idle connection was closed. */
 	if (witness->failures == 1 && witness->said.total != 0) {
@@ -114,7 +114,7 @@ static bool is_due(const struct rlk_group *group, const struct rlk_witness *witn
 	return witness->asked_us == RLK_NEVER || witness->asked_us + pause_us <= group->polled_us;
 }
 
-static void tend(struct rlk_group *group, struct rlk_witness *witness, uint64_t now_us)
+static void poll_witness(struct rlk_group *group, struct rlk_witness *witness, uint64_t now_us)
 {
 	if (witness->busy && now_us < witness->deadline_us) {
 		return;
@@ -139,11 +139,11 @@ static void tend(struct rlk_group *group, struct rlk_witness *witness, uint64_t 
 	group->ports->ask(group, witness);
 }
 
-/* The state of the witnesses, in numbers. */
+/* The number of witnesses in each state. */
 struct census {
 	unsigned answering;
 	unsigned busy;
-	unsigned down; /* The most failed witnesses that one of those that answer reports. */
+	unsigned down; /* The highest number of failed witnesses that any answer reports. */
 };
 
 static struct census take_census(const struct rlk_group *group)
@@ -169,8 +169,8 @@ static unsigned count_missing(const struct rlk_group *group, const struct census
 	return (unsigned)rlk_until(group->witnesses.total, census->answering);
 }
 
-/* Dead witnesses count until they are removed, so people must hear of them while the others are
- * still a majority. The word of the other witnesses lets even a short-lived client tell. */
+/* Dead witnesses count toward the total until they are removed, so warn while the others are still
+ * a majority. Using the other witnesses' reports lets even a short-lived client detect them. */
 static void warn_of_missing(const struct rlk_group *group, const struct census *census)
 {
 	unsigned missing = count_missing(group, census);
@@ -198,7 +198,7 @@ static void warn_of_url(const struct rlk_group *group)
 /* An idle client still polls, so that the term of a new master begins before a lock needs it. */
 static uint64_t next_poll_us(const struct rlk_group *group, uint64_t now_us)
 {
-	bool is_well = !group->doubts;
+	bool is_healthy = !group->doubts;
 	unsigned i;
 
 	if (group->polled_us == RLK_NEVER) {
@@ -207,13 +207,13 @@ static uint64_t next_poll_us(const struct rlk_group *group, uint64_t now_us)
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
 		const struct rlk_node *node = group->voters[i];
 
-		is_well &= node == NULL || (node->state == RLK_UP && !node->suspect &&
-					    node->term.confirm_by_us == 0);
+		is_healthy &= node == NULL || (node->state == RLK_UP && !node->suspect &&
+					       node->term.confirm_by_us == 0);
 	}
 	if (now_us >= group->idle_from_us) {
-		return group->polled_us + (is_well ? RLK_GROUP_IDLE_POLL_US : POLL_US);
+		return group->polled_us + (is_healthy ? RLK_GROUP_IDLE_POLL_US : POLL_US);
 	}
-	return group->polled_us + (is_well ? POLL_US : HURRY_US);
+	return group->polled_us + (is_healthy ? POLL_US : FAST_POLL_US);
 }
 
 static void begin_poll(struct rlk_group *group, uint64_t now_us)
@@ -235,7 +235,7 @@ static void disconnect(struct rlk_node *node)
 	}
 }
 
-/* What was wrong with the node is over, so its pause is too. */
+/* Skip the node's backoff, because the cause of its failure is gone. */
 static void reconnect_now(struct rlk_node *node)
 {
 	rlk_retry_reset(&node->reconnect);
@@ -338,7 +338,7 @@ static void follow(struct rlk_node *node, bool polls, uint64_t now_us)
 	} else if (term->outdated) {
 		log_in_again(node, &outdated);
 	}
-	if (node->is_duplicate) { /* Its requests go to another node: see stand_in.c. */
+	if (node->is_duplicate) { /* Its requests go to another node (see stand_in.c). */
 		group->idle_from_us = now_us + RLK_GROUP_IDLE_US;
 	}
 	if (tally.trusted_until_us != 0 &&
@@ -376,8 +376,8 @@ static void give_up(struct rlk_node *node, uint64_t now_us)
 
 /* ---- The timer ------------------------------------------------------------------------------- */
 
-/* The time for which the loop was blocked says nothing about the witnesses. However, a wait may
- * have begun only since then, because answers are read before timers run. */
+/* Time in which the loop was blocked must not count against the witnesses. However, a wait may have
+ * begun only since then, because answers are read before timers run. */
 static void postpone_deadlines(struct rlk_group *group, uint64_t by_us, uint64_t now_us)
 {
 	uint64_t latest_us = connect_deadline_us(group, now_us);
@@ -396,13 +396,14 @@ static void postpone_deadlines(struct rlk_group *group, uint64_t by_us, uint64_t
 	}
 }
 
-/* Ends the waits that are over or hopeless. Returns when to look at the others again. */
+/* Fails the waits that have timed out or cannot succeed. Returns when to check the others. */
 static uint64_t end_waits(struct rlk_group *group, const struct census *census, uint64_t now_us)
 {
 	bool is_hopeless =
 		census->busy == 0 && (group->witnesses.disputed ||
 				      census->answering < rlk_witnesses_needed(&group->witnesses));
-	uint64_t soon_us = earlier(HURRY_US, rlk_us(group->cluster->config.connect_timeout_ms) / 4);
+	uint64_t soon_us =
+		earlier(FAST_POLL_US, rlk_us(group->cluster->config.connect_timeout_ms) / 4);
 	uint64_t at_us = census->busy > 0 ? now_us + soon_us : RLK_NEVER;
 	unsigned i;
 
@@ -430,7 +431,7 @@ static void ask_witnesses(struct rlk_group *group, uint64_t now_us)
 		begin_poll(group, now_us);
 	}
 	for (i = 0; i < group->witnesses.count; i++) {
-		tend(group, group->witnesses.at[i], now_us);
+		poll_witness(group, group->witnesses.at[i], now_us);
 	}
 	for (i = 0; i < RLK_VOTERS_MAX; i++) {
 		if (group->voters[i] != NULL &&
@@ -471,13 +472,13 @@ static void on_tick(struct rlk_timer *timer, uint64_t now_us)
 	warn_of_missing(group, &census);
 	warn_of_url(group);
 	at_us = end_waits(group, &census, now_us);
-	if (!timer->armed) { /* Else something has woken it again. */
+	if (!timer->armed) { /* If it is armed, something has woken the group again. */
 		rlk_timer_set(&group->cluster->timers, timer,
 			      earlier(at_us, next_poll_us(group, now_us)));
 	}
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Setup and teardown ---------------------------------------------------------------------- */
 
 void rlk_group_init(struct rlk_group *group, struct rlk_cluster *cluster,
 		    const struct rlk_group_ports *ports, uint64_t name, bool tags_keys)

@@ -81,7 +81,7 @@ static bool has_answered(const struct rlk_group *group, const char *id)
 	return false;
 }
 
-/* Is @node one of the group's witnesses, or does it ask one of them for the same master? */
+/* Returns true if @node is one of the group's witnesses, or asks one for the same master. */
 static bool shares_a_witness(const struct rlk_group *group, const struct rlk_node *node)
 {
 	const struct rlk_group *other = node->term.group;

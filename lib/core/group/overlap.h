@@ -6,7 +6,7 @@
 
 /* Records which server has answered the login of @node. */
 void rlk_overlap_note(struct rlk_node *node, const struct rlk_enrolment *enrolment);
-/* @node has left. */
+/* Removes @node, which has left the lists, from the twins of all other nodes. */
 void rlk_overlap_forget(const struct rlk_node *node);
 /* Returns true, and sets @why, if @node must not vote because another node is its group. */
 bool rlk_overlap_bars(struct rlk_node *node, struct rlk_node_error *why);

@@ -5,8 +5,8 @@
  * their leases. It must not be a way around the group's rules: the stand-in gets the guard and the
  * fencing floor of the term, and its answers count only while the master is trusted (term.c).
  *
- * When the two nodes part, the rounds under way still take one vote for both lists. So the former
- * stand-in has no vote in those (votes.c). */
+ * When the two nodes stop sharing a server, the rounds in progress still count one vote for both
+ * lists. So the former stand-in has no vote in those rounds (votes.c). */
 #include "stand_in.h"
 
 #include "../cluster.h"

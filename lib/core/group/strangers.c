@@ -1,4 +1,4 @@
-/* strangers.c - tells the witnesses of the client's group from those of other groups.
+/* strangers.c - distinguishes the witnesses of the client's group from those of other groups.
  *
  * An address in the URL may pass to a server of another group with the same credentials. Such a
  * *stranger* is not counted, and the witnesses that it names are not asked.
@@ -67,8 +67,9 @@ void rlk_strangers_settle(struct rlk_witnesses *all, const struct rlk_master *fi
 
 /* ---- Which group does the URL stand for? ----------------------------------------------------- */
 
-/* A dead address has no say. A silent one keeps its last answer, because it may only be cut off. */
-static bool has_a_say(const struct rlk_witness *witness)
+/* A dead address does not count. An unresponsive one keeps its last answer, because it may only be
+ * cut off. */
+static bool counts_for_url(const struct rlk_witness *witness)
 {
 	return witness->listed && rlk_witness_has_group(witness) &&
 	       witness->error.code != REDLOCK_NODE_ERROR_REFUSED &&
@@ -84,8 +85,8 @@ static bool is_awaited(const struct rlk_witnesses *all, const struct rlk_witness
 		       rlk_us(all->cluster->config.connect_timeout_ms) / 2;
 }
 
-/* Describes the group of @first by what the URL's addresses have in common with it. Returns
- * whether that is most of them, however the awaited ones answer. */
+/* Fills in @group from the URL's addresses that are in the same group as @first. Returns true if
+ * they are a majority of the addresses, regardless of the outstanding answers. */
 static bool gather(const struct rlk_witnesses *all, const struct rlk_witness *first,
 		   struct rlk_roster *group, uint64_t now_us)
 {
@@ -95,8 +96,8 @@ static bool gather(const struct rlk_witnesses *all, const struct rlk_witness *fi
 	for (i = 0; i < all->count; i++) {
 		const struct rlk_witness *witness = all->at[i];
 
-		addresses += has_a_say(witness) || is_awaited(all, witness, now_us);
-		if (!has_a_say(witness) || !is_same_group(&witness->roster, &first->roster)) {
+		addresses += counts_for_url(witness) || is_awaited(all, witness, now_us);
+		if (!counts_for_url(witness) || !is_same_group(&witness->roster, &first->roster)) {
 			continue;
 		}
 		alike++;
@@ -118,7 +119,7 @@ static const struct rlk_witness *choose(const struct rlk_witnesses *all, struct 
 	unsigned i;
 
 	for (i = all->count; i-- > 0;) {
-		if (has_a_say(all->at[i]) && gather(all, all->at[i], group, now_us)) {
+		if (counts_for_url(all->at[i]) && gather(all, all->at[i], group, now_us)) {
 			return all->at[i];
 		}
 	}
@@ -133,13 +134,14 @@ static bool is_outnumbered(const struct rlk_witnesses *all)
 		const struct rlk_witness *witness = all->at[i];
 
 		own += !witness->stranger && witness->listed && rlk_witness_has_group(witness);
-		strangers += witness->stranger && has_a_say(witness);
+		strangers += witness->stranger && counts_for_url(witness);
 	}
 	return strangers > 0 && strangers >= own;
 }
 
-/* The first failure may only mean that an idle connection was closed. */
-static bool may_be_left(const struct rlk_witnesses *all, const struct rlk_witness *witness)
+/* Returns true if the witness may still be a live member of the client's group. A first failure may
+ * only mean that an idle connection was closed. */
+static bool may_be_live_member(const struct rlk_witnesses *all, const struct rlk_witness *witness)
 {
 	return !witness->stranger && witness->failures <= 1 &&
 	       !rlk_witness_is_alias(all, witness) &&
@@ -153,7 +155,7 @@ static bool was_replaced(const struct rlk_witnesses *all, uint64_t now_us)
 	unsigned i;
 
 	for (i = 0; i < all->count; i++) {
-		if (may_be_left(all, all->at[i])) {
+		if (may_be_live_member(all, all->at[i])) {
 			return false;
 		}
 	}
@@ -171,7 +173,7 @@ void rlk_strangers_review(struct rlk_witnesses *all, uint64_t now_us)
 	}
 	if (!all->settled) {
 		all->disputed = choose(all, &all->own, now_us) == NULL && all->own.count > 0;
-		all->reported = all->fewest; /* It may be from another group. */
+		all->reported = all->fewest; /* The old total may be another group's. */
 	}
 	for (i = 0; i < all->count; i++) {
 		rlk_strangers_mark(all, all->at[i]);

@@ -1,8 +1,8 @@
-/* succession.c - what a client's own observations say about the term that a master has stored.
+/* succession.c - checks the term that a master has stored against what this client has seen.
  *
  * As a rule, each epoch has its own term. However, a running client can know better:
  *
- *   - Epochs repeat when Sentinels are reconfigured. A term is over, whatever its epoch, if the
+ *   - Epochs repeat when Sentinels are reconfigured. A term has ended, whatever its epoch, if the
  *     client has seen another master since it began.
  *   - A Cluster raises a master's epoch when an unrelated slot arrives. The term continues if the
  *     client confirms the new epoch while the master's answers still count in the old one. No
@@ -44,8 +44,9 @@ bool rlk_succession_confirm(struct rlk_node *node, const struct rlk_tally *tally
 	return is_new;
 }
 
-/* When the majority whose confirmation ends at @until_us was asked, by the master's clock. It errs
- * on the early side, so a term that began after that question never appears to be older. */
+/* Returns when the majority whose confirmation expires at @until_us was asked, by the master's
+ * clock. It errs on the early side, so a term that began after that request never appears to be
+ * older. */
 static uint64_t asked_us(const struct rlk_node *node, const struct rlk_enrolment *found,
 			 uint64_t until_us)
 {
@@ -90,7 +91,7 @@ void rlk_succession_logged_in(struct rlk_node *node, const struct rlk_enrolment 
 	struct rlk_term *term = &node->term;
 
 	if (!enrolment->enrolled) {
-		term->checked_until_us = RLK_NEVER; /* It has no term, and no vote. */
+		term->checked_until_us = RLK_NEVER; /* The node has no term and no vote. */
 		return;
 	}
 	term->succession = (struct rlk_succession){

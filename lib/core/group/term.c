@@ -127,7 +127,7 @@ const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_reque
 		return answer;
 	}
 	defer(node, request, answer);
-	rlk_term_await(node, came_us); /* The node's alarm may ring before the group's. */
+	rlk_term_await(node, came_us); /* The node's alarm may fire before the group's. */
 	rlk_term_wake(term->group);
 	return NULL;
 }

@@ -21,13 +21,13 @@ struct rlk_deferred {
 
 /* What a client knows of a voter's masters so far: see succession.c. */
 struct rlk_succession {
-	/* The ends of the last confirmations of the master, and of the one before it or 0. */
+	/* When the last confirmation of the master expires, and that of its predecessor (or 0). */
 	uint64_t confirmed_until_us, former_until_us;
 	/* The term that the last login found. */
 	uint64_t process, born_us, since_us;
 	bool admitted;
-	uint64_t unbroken_until_us; /* It continues into an epoch that is confirmed before this. */
-	bool continues;		    /* It has, and no login has recorded that yet. */
+	uint64_t unbroken_until_us; /* The term continues into epochs confirmed before this. */
+	bool continues;		    /* The term has continued, but no login has stored that yet. */
 };
 
 /* For a single server, group is NULL. */
@@ -37,9 +37,9 @@ struct rlk_term {
 	bool seeking;		   /* The node connects as soon as a master is confirmed. */
 	bool unconfirmed;	   /* The last wait for a confirmation has failed. */
 	bool overflowed;	   /* There was no memory to defer an answer. */
-	bool checking;		   /* The master was asked whether it is as the login found it... */
-	bool outdated;		   /* ...and it is not. */
-	uint64_t check_us;	   /* When it was last asked, or the connection was begun. */
+	bool checking;		   /* The master has yet to answer rlk_term_check(). */
+	bool outdated;		   /* The master's role or term has changed since the login. */
+	uint64_t check_us;	   /* The start of the last check, or of the connection. */
 	uint64_t checked_until_us; /* Answers that are read later need another check. */
 	uint64_t process;	   /* The digest of the run_id on this connection, or 0. */
 	uint64_t trusted_until_us; /* Answers that are read later need another confirmation. */
@@ -51,29 +51,30 @@ struct rlk_term {
 	struct rlk_succession succession;
 };
 
-/* The master's answers count if they are read before this. */
+/* Returns the time before which the master's answers must be read in order to count. */
 static inline uint64_t rlk_term_counts_until_us(const struct rlk_term *term)
 {
 	return term->trusted_until_us < term->checked_until_us ? term->trusted_until_us
 							       : term->checked_until_us;
 }
 
-/* Has the group look at its witnesses and voters in the next turn of the loop. */
+/* Makes the group check its witnesses and voters in the next turn of the loop. */
 void rlk_term_wake(struct rlk_group *group);
-/* The node is about to be sent a request. */
+/* Call before a request is sent to the node. */
 void rlk_term_use(struct rlk_node *node, uint64_t now_us);
 /* Begins the wait for a confirmation, unless it has begun. */
 void rlk_term_await(struct rlk_node *node, uint64_t now_us);
 /* Asks the master whether it has been a replica, or has another term, since the login. */
 void rlk_term_check(struct rlk_node *node, uint64_t now_us);
-/* Its answer, from the driver. */
+/* The driver calls this with the master's answer to rlk_term_check(). */
 void rlk_term_checked(struct rlk_node *node, bool is_unchanged);
-/* A node that needs trust has answered. Returns the answer to act on, or NULL if it is deferred. */
+/* Call for each answer of a node with needs_trust. Returns the answer to act on, or NULL if it is
+ * deferred. */
 const struct rlk_answer *rlk_term_screen(struct rlk_node *node, struct rlk_request *request,
 					 const struct rlk_answer *answer, uint64_t came_us);
-/* The connection is gone, and with it the deferred answers. */
+/* Call when the connection has closed. Discards the deferred answers. */
 void rlk_term_lost(struct rlk_node *node);
-/* The node has stopped for good, and leaves its group. */
+/* Call when the node has stopped permanently. Removes it from its group. */
 void rlk_term_stop(struct rlk_node *node);
 
 #endif

@@ -4,10 +4,10 @@
  * names the others. A master is *confirmed* when more than half of the total name it with the same
  * epoch. A witness counts once, however many addresses it has, and a stranger not at all.
  *
- * Two majorities meet only if they are of the same total. So the total is the highest that any
- * witness has reported, and silence never lowers it: the silent witnesses may be the majority, on
- * the other side of a partition. It falls only when the witnesses that answer have been told to
- * forget the others, by SENTINEL RESET or CLUSTER FORGET. */
+ * Two majorities are certain to overlap only if they are based on the same total. So the total is
+ * the highest that any witness has reported, and silence never lowers it: the silent witnesses may
+ * be the majority, on the other side of a partition. It falls only when the witnesses that answer
+ * have been told to forget the others, by SENTINEL RESET or CLUSTER FORGET. */
 #include "witnesses.h"
 
 #include <string.h>
@@ -43,7 +43,8 @@ static unsigned larger(unsigned a, unsigned b)
 
 /* ---- The entries ----------------------------------------------------------------------------- */
 
-/* Without room, the witness is not asked, but is still part of the total. */
+/* Returns NULL if the table or memory is full. The witness is then not asked, but still counts
+ * toward the total. */
 static struct rlk_witness *add(struct rlk_witnesses *all, const struct rlk_member *member)
 {
 	struct rlk_witness *witness = NULL;
@@ -110,7 +111,7 @@ bool rlk_witness_is_alias(const struct rlk_witnesses *all, const struct rlk_witn
 {
 	unsigned i;
 
-	/* Another server may come to answer at a listed address. */
+	/* A listed address is always asked, because another server may take it over. */
 	for (i = 0; i < all->count && !witness->listed; i++) {
 		if (all->at[i] != witness && rlk_witness_answers(all->at[i]) &&
 		    strcmp(all->at[i]->said.id, witness->member.id) == 0) {
@@ -136,17 +137,17 @@ static void note_named(struct rlk_witnesses *all, const struct rlk_member *membe
 	for (i = 0; i < all->count; i++) {
 		struct rlk_witness *entry = all->at[i];
 		bool same_id = strcmp(entry->member.id, member->id) == 0;
-		bool same_place = (same_id || entry->listed) &&
-				  rlk_address_same(&entry->member.address, &member->address);
+		bool same_address = (same_id || entry->listed) &&
+				    rlk_address_same(&entry->member.address, &member->address);
 
-		known |= same_place;
-		if (same_place) {
+		known |= same_address;
+		if (same_address) {
 			memcpy(entry->member.other_host, member->other_host,
 			       sizeof member->other_host);
 			entry->member.down = member->down;
 		}
 		/* A former address is kept only for the sake of the answer that was given there. */
-		if (same_id && (same_place || entry->said.total != 0)) {
+		if (same_id && (same_address || entry->said.total != 0)) {
 			entry->named = all->answers;
 		}
 	}
@@ -164,7 +165,7 @@ bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
 	if (!witness->listed && strcmp(witness->member.id, said->id) != 0) {
 		return false;
 	}
-	/* One witness, one answer. */
+	/* Keep only one answer per witness, even if it has several addresses. */
 	for (i = 0; i < all->count; i++) {
 		if (strcmp(all->at[i]->said.id, said->id) == 0) {
 			forget_answer(all->at[i]);
@@ -173,7 +174,7 @@ bool rlk_witnesses_note(struct rlk_witnesses *all, struct rlk_witness *witness,
 	memcpy(witness->member.id, said->id, sizeof said->id);
 	witness->said = *said;
 	witness->answer = ++all->answers;
-	/* The answer was true at some time after the question, however late it is read. */
+	/* The answer was true at some time after the request, however late it is read. */
 	witness->vouches_until_us =
 		rlk_valid_until_us(witness->asked_us, RLK_TRUST_MS, all->cluster->config.drift_ppm);
 	witness->roster.master = said->masters[0];
@@ -206,7 +207,7 @@ static bool vouches(const struct rlk_witness *witness, unsigned voter, uint64_t 
 	return is_current(witness, now_us) && witness->said.masters[voter].server.address.port != 0;
 }
 
-/* A Sentinel vouches for the process that it watches, or for any while it does not know that. */
+/* A Sentinel vouches for the process that it monitors or, until it knows the run_id, for any. */
 static bool supports(const struct rlk_master *named, const struct rlk_master *master)
 {
 	return rlk_master_same(named, master) && (named->process == 0 || master->process != 0);
@@ -259,7 +260,7 @@ struct rlk_tally rlk_witnesses_tally(const struct rlk_witnesses *all, unsigned v
 }
 
 /* A Cluster keeps a server's connections while it is a replica. If it is promoted again, they lead
- * to other data, however many witnesses have yet to hear of either failover. */
+ * to other data, however many witnesses have yet to learn of either failover. */
 bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_master *master,
 			     unsigned voter, uint64_t now_us)
 {
@@ -279,8 +280,8 @@ bool rlk_master_has_moved_on(const struct rlk_witnesses *all, const struct rlk_m
 
 /* ---- Removed witnesses ----------------------------------------------------------------------- */
 
-/* Have all other witnesses that answer stopped naming this one? A single Sentinel may only have
- * been reset a moment ago. */
+/* Returns true if all other witnesses that answer have stopped naming this one. A single Sentinel
+ * is not enough, because it may have been reset a moment ago. */
 static bool is_disowned(const struct rlk_witnesses *all, const struct rlk_witness *witness,
 			uint64_t now_us)
 {
@@ -313,7 +314,7 @@ static struct rlk_witness *remove_disowned(struct rlk_witnesses *all, uint64_t n
 		disowned[i] = is_disowned(all, all->at[i], now_us);
 		total = disowned[i] ? total : larger(total, reported);
 	}
-	/* It takes a majority of the old group, or the whole of the new one. */
+	/* Lowering the total takes a majority of the old group, or all of the new one. */
 	if (agree < rlk_quorum(all->reported) && agree < total) {
 		return NULL;
 	}
@@ -337,7 +338,7 @@ struct rlk_witness *rlk_witnesses_review(struct rlk_witnesses *all, uint64_t now
 	struct rlk_witness *unneeded = remove_disowned(all, now_us);
 	unsigned i, vouching = 0;
 
-	/* Witnesses that do not know each other yet can be more than any of them reports. */
+	/* Witnesses that do not know each other yet can outnumber every reported total. */
 	for (i = 0; i < all->count; i++) {
 		vouching += is_current(all->at[i], now_us) && rlk_witness_has_group(all->at[i]);
 	}
