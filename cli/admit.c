@@ -23,7 +23,7 @@ static bool shows_error(const struct inspection_node *node)
 	return !node->can_vote && node->state != REDLOCK_NODE_CONNECTING && node->error[0] != '\0';
 }
 
-static const char *say(const struct inspection_node *node)
+static const char *describe_node(const struct inspection_node *node)
 {
 	if (shows_error(node)) {
 		return node->error;
@@ -53,7 +53,7 @@ static void print_json(const struct inspection *inspection, int code)
 		json_open(&json, NULL, '{');
 		json_string(&json, "address", inspection->nodes[i].address);
 		json_bool(&json, "can_vote", inspection->nodes[i].can_vote);
-		json_string(&json, "message", say(&inspection->nodes[i]));
+		json_string(&json, "message", describe_node(&inspection->nodes[i]));
 		json_close(&json, '{');
 	}
 	json_close(&json, '[');
@@ -70,7 +70,7 @@ static int report(const struct args *args, const struct inspection *inspection)
 		for (size_t i = 0; i < inspection->node_count && !args->manner.quiet; i++) {
 			const struct inspection_node *node = &inspection->nodes[i];
 			char text[500];
-			out_node_error(text, sizeof text, say(node),
+			out_node_error(text, sizeof text, describe_node(node),
 				       shows_error(node) ? node->error_code
 							 : REDLOCK_NODE_ERROR_NONE);
 			printf("%s: %s%s\n", node->address,
@@ -94,7 +94,7 @@ static uint64_t group_wait_ms(const struct inspection *inspection)
 	return longest;
 }
 
-static int look(const struct args *args, struct inspection *inspection)
+static int inspect_nodes(const struct args *args, struct inspection *inspection)
 {
 	struct session session;
 	int code = session_open(&session, args);
@@ -115,7 +115,7 @@ static int look(const struct args *args, struct inspection *inspection)
 	return 0;
 }
 
-static bool has_place(const struct rlk_node_list *nodes, const char *url)
+static bool has_node(const struct rlk_node_list *nodes, const char *url)
 {
 	for (size_t i = 0; i < nodes->count; i++) {
 		if (nodes_same(nodes->urls[i], url)) {
@@ -139,7 +139,7 @@ static int refuse_part_of_list(const struct args *args)
 	for (size_t i = 0; i < settings->url_count; i++) {
 		if (rlk_node_list_is_bar(settings->urls[i])) {
 			missing = 0; /* The new list is complete by itself. */
-		} else if (has_place(&args->nodes, settings->urls[i])) {
+		} else if (has_node(&args->nodes, settings->urls[i])) {
 			common++;
 		} else {
 			missing++;
@@ -187,7 +187,7 @@ static void choose_credentials(struct args *args, size_t first)
 }
 
 /* Remove the old list from @args, if there is one. Returns 0 or CODE_USAGE. */
-static int leave_old_list(struct args *args)
+static int drop_old_list(struct args *args)
 {
 	struct rlk_node_list *nodes = &args->nodes;
 	struct rlk_node_list old = {0}, new = {.source = nodes->source};
@@ -198,7 +198,7 @@ static int leave_old_list(struct args *args)
 		to->urls[to->count++] = nodes->urls[i];
 	}
 	for (size_t i = 0; i < new.count; i++) {
-		if (has_place(&old, new.urls[i])) {
+		if (has_node(&old, new.urls[i])) {
 			return out_usage(
 				args->verb->name,
 				"the new list shares servers with the old one, which is in use, so "
@@ -221,11 +221,11 @@ int verb_admit(struct args *args)
 		code = refuse_part_of_list(args);
 	}
 	if (code == 0) {
-		code = leave_old_list(args);
+		code = drop_old_list(args);
 	}
 	if (code == 0) {
 		args->vouches = true;
-		code = look(args, &inspection);
+		code = inspect_nodes(args, &inspection);
 	}
 	return code != 0 ? code : report(args, &inspection);
 }

@@ -27,10 +27,10 @@ char *credentials_names(const struct credentials_files *files)
 
 const char *credentials_exposed(const struct args *args)
 {
-	struct stat about;
+	struct stat info;
 	for (size_t i = 0; i < args->credentials.count; i++) {
 		const char *path = args->credentials.paths[i];
-		if (stat(path, &about) == 0 && (about.st_mode & S_IROTH) != 0) {
+		if (stat(path, &info) == 0 && (info.st_mode & S_IROTH) != 0) {
 			return path;
 		}
 	}

@@ -78,7 +78,8 @@ void clients_name(const struct redlock_client_info *info, char *text, size_t siz
 }
 
 /* Numbers follow the word, so that the words are aligned. */
-static void describe_role(const struct client_shown *client, size_t place, char *text, size_t size)
+static void describe_role(const struct client_shown *client, size_t position, char *text,
+			  size_t size)
 {
 	switch (client->role) {
 	case REDLOCK_ROLE_HOLDER:
@@ -91,7 +92,7 @@ static void describe_role(const struct client_shown *client, size_t place, char 
 		snprintf(text, size, "permit %u", client->slot);
 		break;
 	case REDLOCK_ROLE_WAITING:
-		snprintf(text, size, "waiting %zu", place);
+		snprintf(text, size, "waiting %zu", position);
 		break;
 	}
 }
@@ -109,12 +110,12 @@ static void describe_time(int64_t unix_ms, char *text, size_t size)
 	}
 }
 
-static void add_client(struct table *table, const struct client_shown *client, size_t place)
+static void add_client(struct table *table, const struct client_shown *client, size_t position)
 {
 	char role[32];
 	char asked[32];
 	char name[900];
-	describe_role(client, place, role, sizeof role);
+	describe_role(client, position, role, sizeof role);
 	describe_time(client->asked_ms, asked, sizeof asked);
 	name_client(client, name, sizeof name);
 	const char *cells[] = {"", role, asked, name};
@@ -125,7 +126,7 @@ void clients_print(const struct clients *clients)
 {
 	static const char *const head[] = {"", "ROLE", "ASKED AT", "CLIENT"};
 	struct table table;
-	size_t place = 0;
+	size_t position = 0;
 	size_t all = clients->permits + clients->waiting + clients->readers;
 	if (clients->listed == 0) {
 		return;
@@ -133,8 +134,8 @@ void clients_print(const struct clients *clients)
 	table_init(&table, 4);
 	table_add(&table, head);
 	for (size_t i = 0; i < clients->listed; i++) {
-		place += clients->at[i].role == REDLOCK_ROLE_WAITING;
-		add_client(&table, &clients->at[i], place);
+		position += clients->at[i].role == REDLOCK_ROLE_WAITING;
+		add_client(&table, &clients->at[i], position);
 	}
 	table_write(&table, stdout);
 	if (all > CLIENTS_MAX) {

@@ -32,7 +32,7 @@ static bool is_word_of(const char *word, size_t length, const char *list)
 
 /* COMMAND of `redlock run`, and every process that COMMAND starts, has the tokens of the enclosing
  * locks in its environment. Readers have no token, so for them the name is compared. */
-static bool is_callers(const struct explain *explain, const struct redlock_holder *holder)
+static bool is_held_by_caller(const struct explain *explain, const struct redlock_holder *holder)
 {
 	const char *name = getenv("REDLOCK_NAME");
 	if (holder == NULL || !holder->held || holder->owner_len > REDLOCK_TOKEN_MAX) {
@@ -40,7 +40,7 @@ static bool is_callers(const struct explain *explain, const struct redlock_holde
 	}
 	if (is_readers_token(holder->owner, holder->owner_len)) {
 		return !explain->args->run.shared && name != NULL &&
-		       strcmp(name, explain->question.name) == 0 && getenv("REDLOCK_SLOT") == NULL;
+		       strcmp(name, explain->query.name) == 0 && getenv("REDLOCK_SLOT") == NULL;
 	}
 	return is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKENS")) ||
 	       is_word_of(holder->owner, holder->owner_len, getenv("REDLOCK_TOKEN"));
@@ -59,7 +59,7 @@ static enum obstacle obstacle_of(const struct explain *explain,
 {
 	struct majority majority = majority_of(inspection->lists, inspection->list_count);
 	uint32_t with_data = 0;
-	if (is_callers(explain, inspection->holder)) {
+	if (is_held_by_caller(explain, inspection->holder)) {
 		return OBSTACLE_CALLER;
 	}
 	for (size_t i = 0; i < inspection->node_count; i++) {
@@ -80,23 +80,23 @@ static void on_inspected(struct redlock_client *client, int status,
 		inspection != NULL ? obstacle_of(explain, inspection) : OBSTACLE_OTHER;
 	(void)client;
 	(void)status;
-	if (obstacle != OBSTACLE_OTHER || explain->question.also == run->also_count ||
-	    ask_for(explain, run->also[explain->question.also++]) != 0) {
-		explain->question.cb(obstacle, explain->question.data);
+	if (obstacle != OBSTACLE_OTHER || explain->query.also == run->also_count ||
+	    ask_for(explain, run->also[explain->query.also++]) != 0) {
+		explain->query.cb(obstacle, explain->query.data);
 	}
 }
 
 static int ask_for(struct explain *explain, const char *name)
 {
-	explain->question.name = name;
+	explain->query.name = name;
 	return redlock_inspect(explain->session->client, name, strlen(name), on_inspected, explain);
 }
 
 int explain_ask_obstacle(struct explain *explain, obstacle_cb cb, void *data)
 {
-	explain->question.also = 0;
-	explain->question.cb = cb;
-	explain->question.data = data;
+	explain->query.also = 0;
+	explain->query.cb = cb;
+	explain->query.data = data;
 	return ask_for(explain, explain->args->operands[0]);
 }
 
@@ -152,7 +152,7 @@ static bool is_held(const struct outcome *outcome)
 /* Returns true if the obstacle is worth looking up. With --once, the exit status depends on it.
  * However, a held lock is then nearly always another machine's, and can be the caller's only inside
  * `redlock run`. */
-static bool is_asked_for(const struct args *args, const struct outcome *outcome)
+static bool needs_obstacle(const struct args *args, const struct outcome *outcome)
 {
 	if (args->run.once_ms > 0) {
 		return outcome->status == REDLOCK_ETIMEDOUT || getenv("REDLOCK_NAME") != NULL;
@@ -164,7 +164,7 @@ void explain_find_obstacle(struct explain *explain, const struct outcome *outcom
 {
 	struct session *session = explain->session;
 	uv_timer_t timer;
-	if (!is_held(outcome) || !is_asked_for(explain->args, outcome) ||
+	if (!is_held(outcome) || !needs_obstacle(explain->args, outcome) ||
 	    explain_ask_obstacle(explain, on_found, explain) != 0) {
 		return;
 	}
@@ -200,7 +200,7 @@ static const char *text_of(enum obstacle obstacle)
 
 void explain_obstacle(struct explain *explain, enum obstacle obstacle, bool waits)
 {
-	const char *name = explain->question.name;
+	const char *name = explain->query.name;
 	if (obstacle == OBSTACLE_OTHER) {
 		return;
 	}

@@ -37,7 +37,7 @@ struct explain {
 		const char *name;
 		obstacle_cb cb;
 		void *data;
-	} question;
+	} query;
 	struct {
 		enum obstacle answer;
 		bool done; /* The nodes have answered, or the search has timed out. */
@@ -69,8 +69,8 @@ void explain_failure(struct explain *explain, const struct outcome *outcome, con
 struct progress {
 	struct explain *explain; /* NULL unless a wait is in progress. */
 	bool shown;		 /* The progress line is on the terminal. */
-	bool told_why;		 /* A missing quorum was reported, and still lasts. */
-	bool told_guard;	 /* That report included the restart guard. */
+	bool reported_quorum;	 /* A missing quorum was reported, and still lasts. */
+	bool reported_guard;	 /* That report included the restart guard. */
 	bool asked;		 /* explain_ask_obstacle() was called. */
 	enum obstacle obstacle;	 /* Its result, or OBSTACLE_OTHER until that arrives. */
 };

@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 /* Wait this long before reporting a missing quorum, because nodes may still be connecting. */
-#define PATIENCE_MS 3000
+#define REPORT_DELAY_MS 3000
 /* The restart guard is explained sooner, with the second report of a wait. */
-#define GUARD_PATIENCE_MS 1500
+#define GUARD_REPORT_DELAY_MS 1500
 
 /* ---- The progress line ----------------------------------------------------------------------- */
 
@@ -152,8 +152,8 @@ static void show(struct progress *progress, int status, const struct redlock_rep
 	snprintf(line, sizeof line, "redlock: %s: %" PRIu64 " s: %s", name,
 		 report->waited_ms / 1000, why);
 	/* A line that wraps could not be erased completely. */
-	size_t most = columns() - 1;
-	out_show_line(line, most < sizeof line ? most : sizeof line);
+	size_t width = columns() - 1;
+	out_show_line(line, width < sizeof line ? width : sizeof line);
 	progress->shown = true;
 }
 
@@ -167,18 +167,18 @@ void progress_hide(struct progress *progress)
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
-static void say_no_quorum(struct progress *progress, const struct redlock_report *report)
+static void report_no_quorum(struct progress *progress, const struct redlock_report *report)
 {
 	const struct args *args = progress->explain->args;
 	struct outcome outcome = {0};
 	bool guard = guard_left_ms(report) >= 0;
 	/* Servers that were down at first may come up new, which is another reason to wait. */
-	if ((guard ? progress->told_guard : progress->told_why) ||
-	    report->waited_ms < (guard ? GUARD_PATIENCE_MS : PATIENCE_MS)) {
+	if ((guard ? progress->reported_guard : progress->reported_quorum) ||
+	    report->waited_ms < (guard ? GUARD_REPORT_DELAY_MS : REPORT_DELAY_MS)) {
 		return;
 	}
-	progress->told_why = true;
-	progress->told_guard = guard;
+	progress->reported_quorum = true;
+	progress->reported_guard = guard;
 	outcome_keep_nodes(&outcome, REDLOCK_ENOQUORUM, report);
 	progress_hide(progress);
 	/* With --once, a log gets this only with -v: every machine waits for restarted servers, and
@@ -223,13 +223,13 @@ void progress_on_waiting(struct redlock_lock *lock, int status, const struct red
 		return;
 	}
 	if (status == REDLOCK_EHELD) {
-		progress->told_why = progress->told_guard = false;
+		progress->reported_quorum = progress->reported_guard = false;
 		ask_obstacle(progress);
 	} else if (status == REDLOCK_EMISMATCH) {
 		progress_hide(progress);
 		session_show_warnings(progress->explain->session);
 	} else {
-		say_no_quorum(progress, report);
+		report_no_quorum(progress, report);
 	}
 	show(progress, status, report);
 }

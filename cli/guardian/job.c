@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* The longest wait for processes to exit after KILL. */
-#define REMAINS_MS 2000
+#define KILL_WAIT_MS 2000
 
 int job_init(struct job *job)
 {
@@ -166,5 +166,5 @@ bool job_is_gone(struct job *job)
 
 bool job_is_overdue(const struct job *job)
 {
-	return job->killed && clock_ms() >= job->killed_at_ms + REMAINS_MS;
+	return job->killed && clock_ms() >= job->killed_at_ms + KILL_WAIT_MS;
 }

@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 struct process {
-	uint64_t started; /* The start time in ticks, which distinguishes processes with one ID. */
+	uint64_t started; /* In clock ticks. Distinguishes processes that had the same ID. */
 	pid_t pid;
 	pid_t parent;
 	pid_t group;

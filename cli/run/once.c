@@ -84,7 +84,7 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 	struct majority now = majority_of(report->lists, report->list_count);
 	struct majority majority = majority_after_guard(&now);
 	/* The nodes that vote, or will vote after their restart guard. */
-	uint32_t well = nodes_that_vote(report) | nodes_with_vote(report, REDLOCK_VOTE_WITHHELD);
+	uint32_t healthy = nodes_that_vote(report) | nodes_with_vote(report, REDLOCK_VOTE_WITHHELD);
 	uint32_t loading = 0;
 	if (status != REDLOCK_ENOQUORUM) {
 		return status == REDLOCK_EHELD ? ONCE_HELD : ONCE_TROUBLE;
@@ -92,10 +92,10 @@ static enum once_state state_of(int status, const struct redlock_report *report)
 	for (size_t i = 0; i < report->node_count; i++) {
 		loading |= (uint32_t)(report->error_codes[i] == REDLOCK_NODE_ERROR_LOADING) << i;
 	}
-	if (majority_reached(&majority, well)) {
+	if (majority_reached(&majority, healthy)) {
 		return ONCE_RESTARTED;
 	}
-	return majority_reached(&majority, well | loading) ? ONCE_LOADING : ONCE_TROUBLE;
+	return majority_reached(&majority, healthy | loading) ? ONCE_LOADING : ONCE_TROUBLE;
 }
 
 bool once_goes_on(struct once *once, int status, const struct redlock_report *report)
@@ -114,8 +114,8 @@ bool once_goes_on(struct once *once, int status, const struct redlock_report *re
 
 void once_on_waiting(struct run *run, int status, const struct redlock_report *report)
 {
-	bool in_vain = run->progress.obstacle != OBSTACLE_OTHER;
-	if (!in_vain && once_goes_on(&run->once, status, report)) {
+	bool is_futile = run->progress.obstacle != OBSTACLE_OTHER;
+	if (!is_futile && once_goes_on(&run->once, status, report)) {
 		return;
 	}
 	outcome_set(&run->trouble, status == REDLOCK_EHELD ? REDLOCK_ETIMEDOUT : status, report);

@@ -28,7 +28,7 @@
 /* Symbolic links are followed, because a Kubernetes ConfigMap is updated through one. Anything but
  * a regular file yields zeros, because reading a pipe may block and works only once. The call is
  * synchronous, since libuv aborts if it cannot start a worker thread. */
-static uv_stat_t look(const char *path)
+static uv_stat_t stat_file(const char *path)
 {
 	uv_fs_t request;
 	uv_stat_t seen = {0};
@@ -77,11 +77,11 @@ static bool read_file(const struct reload *reload, struct rlk_node_list *nodes,
 	if (reload->args->nodes_file == NULL) {
 		return settings_read_nodes(nodes, error);
 	}
-	const char *wrong = rlk_node_list_read(nodes, reload->path);
-	if (wrong != NULL) {
-		snprintf(error->text, sizeof error->text, "%s: %s", reload->path, wrong);
+	const char *problem = rlk_node_list_read(nodes, reload->path);
+	if (problem != NULL) {
+		snprintf(error->text, sizeof error->text, "%s: %s", reload->path, problem);
 	}
-	return wrong == NULL;
+	return problem == NULL;
 }
 
 static bool same_nodes(const struct rlk_node_list *a, const struct rlk_node_list *b)
@@ -126,7 +126,8 @@ static void report_if_late(struct reload *reload)
 
 /* Offer @nodes to the client. Returns true if it accepts them, in which case reload->args owns
  * them. */
-static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redlock_error *error)
+static bool offer_nodes(struct reload *reload, struct rlk_node_list *nodes,
+			struct redlock_error *error)
 {
 	/* Without URLs the library reads the settings itself, and so gets the credentials files. */
 	size_t count = reload->args->nodes_file != NULL ? nodes->count : 0;
@@ -149,14 +150,14 @@ static bool give(struct reload *reload, struct rlk_node_list *nodes, struct redl
 static void refuse_nodes(const struct reload *reload, const struct rlk_node_list *nodes,
 			 const char *refusal)
 {
-	char placed[600];
+	char with_line[600];
 	char why[800];
 	if (reload->args->nodes_file == NULL) {
 		refuse(reload, refusal);
 		return;
 	}
-	rlk_node_list_explain(nodes, refusal, placed, sizeof placed);
-	snprintf(why, sizeof why, "%s: %s", reload->path, placed);
+	rlk_node_list_explain(nodes, refusal, with_line, sizeof with_line);
+	snprintf(why, sizeof why, "%s: %s", reload->path, with_line);
 	refuse(reload, why);
 }
 
@@ -174,7 +175,7 @@ static void read_again(struct reload *reload)
 	/* While a change is pending, the edit may have corrected the name of a credentials file. */
 	if (!reload->pending && same_nodes(&nodes, &reload->args->nodes)) {
 		rlk_node_list_clear(&nodes);
-	} else if (!give(reload, &nodes, &error)) {
+	} else if (!offer_nodes(reload, &nodes, &error)) {
 		refuse_nodes(reload, &nodes, error.text);
 		reload->refused = nodes;
 	}
@@ -185,7 +186,7 @@ static void read_again(struct reload *reload)
 static void on_timer(uv_timer_t *timer)
 {
 	struct reload *reload = timer->data;
-	uv_stat_t now = look(reload->path);
+	uv_stat_t now = stat_file(reload->path);
 	report_if_late(reload);
 	if (!same_file(&now, &reload->seen)) {
 		reload->seen = now;
@@ -194,7 +195,7 @@ static void on_timer(uv_timer_t *timer)
 		reload->changed = false;
 		read_again(reload);
 	} else if (reload->refused.count > 0) {
-		give(reload, &reload->refused, NULL);
+		offer_nodes(reload, &reload->refused, NULL);
 	}
 }
 
@@ -219,7 +220,7 @@ void reload_start(struct reload *reload, uv_loop_t *loop, struct redlock_client 
 	uv_timer_init(loop, &reload->timer);
 	reload->timer.data = reload;
 	/* reload->seen starts empty, so a change since the nodes were read is found, too. */
-	if (reload->path != NULL && look(reload->path).st_ino != 0) {
+	if (reload->path != NULL && stat_file(reload->path).st_ino != 0) {
 		uv_timer_start(&reload->timer, on_timer, INTERVAL_MS, INTERVAL_MS);
 	}
 }

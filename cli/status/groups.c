@@ -43,12 +43,12 @@ static void add_witness(struct table *table, const struct witnesses *const *vote
 	const char *cells[3 + VOTERS_MAX] = {"", witness->address};
 	char masters[VOTERS_MAX][300];
 	for (size_t i = 0; i < count; i++) {
-		const struct inspection_witness *said = &voters[i]->at[row];
-		snprintf(masters[i], sizeof masters[i], "%s, epoch %" PRIu64, said->master,
-			 said->epoch);
-		cells[2 + i] = said->master[0] != '\0'	? masters[i]
-			       : said->error[0] != '\0' ? "?"
-							: "none";
+		const struct inspection_witness *answer = &voters[i]->at[row];
+		snprintf(masters[i], sizeof masters[i], "%s, epoch %" PRIu64, answer->master,
+			 answer->epoch);
+		cells[2 + i] = answer->master[0] != '\0'  ? masters[i]
+			       : answer->error[0] != '\0' ? "?"
+							  : "none";
 	}
 	cells[2 + count] = witness->error;
 	table_add(table, cells);

@@ -31,9 +31,9 @@ inline std::vector<std::string> read_nodes(const char *path = nullptr)
 // Converts a duration to the milliseconds that the C functions expect.
 template <class Rep, class Period> uint64_t wait_ms(const std::chrono::duration<Rep, Period> &wait)
 {
-	typedef std::chrono::duration<double, std::milli> many;
+	typedef std::chrono::duration<double, std::milli> float_ms;
 
-	if (many(wait).count() >= 9e18)
+	if (float_ms(wait).count() >= 9e18)
 		return REDLOCK_WAIT_FOREVER;
 	auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(wait);
 	if (ms < wait)
@@ -251,12 +251,12 @@ class client
 			texts.push_back(url.c_str());
 		return texts;
 	}
-	void change_nodes(const std::vector<std::string> &urls, uint64_t most_ms)
+	void change_nodes(const std::vector<std::string> &urls, uint64_t limit_ms)
 	{
 		const std::vector<const char *> list = texts_of(urls);
 		redlock_error why;
 
-		if (redlock_blocking_set_nodes(handle_, list.data(), list.size(), most_ms, &why) !=
+		if (redlock_blocking_set_nodes(handle_, list.data(), list.size(), limit_ms, &why) !=
 		    0)
 			throw error(why);
 	}

@@ -3,7 +3,7 @@
  *   any thread:  call on its stack --> list, wake the loop --> sleep until it is done
  *   its thread:  list --> run each --> callback of the library: done, wake the sleeper
  *
- * Apart from the two getters that any thread may call, the library runs only on the client's
+ * Apart from the few functions that any thread may call, the library runs only on the client's
  * thread. One mutex, client->guard, is therefore enough. */
 #include "call.h"
 
@@ -104,7 +104,7 @@ const char *rlk_call_strerror(int status)
 int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)(struct rlk_call *))
 {
 	bool waits;
-	int cancelling;
+	int cancel_state;
 
 	if (rlk_blocking_is_forked(client)) {
 		return REDLOCK_EFORKED;
@@ -119,7 +119,7 @@ int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)
 	call->status = REDLOCK_ECLOSED;
 	/* If this thread were canceled here, it would leave client->guard locked, and the client's
 	 * thread with a pointer into its stack. */
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
 	pthread_mutex_lock(&client->guard);
 	waits = !client->over;
 	if (waits) {
@@ -129,14 +129,14 @@ int rlk_call(struct redlock_blocking *client, struct rlk_call *call, void (*run)
 	if (waits) {
 		rlk_blocking_drop(client);
 	}
-	pthread_setcancelstate(cancelling, NULL);
+	pthread_setcancelstate(cancel_state, NULL);
 	return call->status;
 }
 
 int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 		   void (*run)(struct rlk_call *), void (*on_done)(struct rlk_call *))
 {
-	int cancelling;
+	int cancel_state;
 	bool over;
 
 	if (rlk_blocking_is_forked(client)) {
@@ -145,7 +145,7 @@ int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 	call->run = run;
 	call->on_done = on_done;
 	call->client = client;
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
 	pthread_mutex_lock(&client->guard);
 	over = client->over;
 	if (!over && call->can_wait && client->waiting < WAITING_MAX) {
@@ -155,7 +155,7 @@ int rlk_call_start(struct redlock_blocking *client, struct rlk_call *call,
 		rlk_calls_put(client, call);
 	}
 	pthread_mutex_unlock(&client->guard);
-	pthread_setcancelstate(cancelling, NULL);
+	pthread_setcancelstate(cancel_state, NULL);
 	return over ? REDLOCK_ECLOSED : 0;
 }
 
@@ -178,7 +178,7 @@ int rlk_call_start_kept(struct redlock_blocking *client, struct rlk_call *call,
 int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void *data,
 		  struct rlk_call *enter)
 {
-	int status, cancelling;
+	int status, cancel_state;
 
 	if (rlk_blocking_is_forked(client)) {
 		return REDLOCK_EFORKED;
@@ -186,7 +186,7 @@ int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void
 	if (rlk_blocking_is_inside(client)) {
 		return REDLOCK_EBUSY;
 	}
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
 	pthread_mutex_lock(&client->guard);
 	status = client->closing ? REDLOCK_ECLOSED : make(data);
 	if (status == 0) {
@@ -194,7 +194,7 @@ int rlk_call_here(struct redlock_blocking *client, int (*make)(void *data), void
 		append(client, enter); /* It precedes any call that closes the client. */
 	}
 	pthread_mutex_unlock(&client->guard);
-	pthread_setcancelstate(cancelling, NULL);
+	pthread_setcancelstate(cancel_state, NULL);
 	return status;
 }
 
@@ -269,12 +269,12 @@ void rlk_blocking_announce_drop(struct redlock_blocking *client)
 	pthread_mutex_unlock(&client->guard);
 }
 
-static void drop(struct redlock_blocking *client, bool left)
+static void drop(struct redlock_blocking *client, bool announced)
 {
 	bool last;
 
 	pthread_mutex_lock(&client->guard);
-	client->leaving -= left;
+	client->leaving -= announced;
 	last = --client->users == 0;
 	pthread_mutex_unlock(&client->guard);
 	if (last) {

@@ -35,7 +35,7 @@ struct lent_warnings {
 struct redlock_completions {
 	pthread_mutex_t guard;
 	struct rlk_completion *first, **last;
-	int files[2];	/* The read and write ends, which are the same with eventfd(). */
+	int fds[2];	/* The read and write ends, which are the same with eventfd(). */
 	unsigned users; /* References from the program and from operations in progress. */
 	struct rlk_process process;
 	char *warnings; /* Warnings to deliver with the next result, or NULL. */
@@ -44,21 +44,21 @@ struct redlock_completions {
 
 /* ---- The file descriptor --------------------------------------------------------------------- */
 
-static int open_files(int files[2])
+static int open_fds(int fds[2])
 {
 #ifdef HAVE_EVENTFD
-	files[0] = files[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	return files[0] < 0 ? -1 : 0;
+	fds[0] = fds[1] = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	return fds[0] < 0 ? -1 : 0;
 #else
-	return uv_pipe(files, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE);
+	return uv_pipe(fds, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE);
 #endif
 }
 
-static void close_files(const int files[2])
+static void close_fds(const int fds[2])
 {
-	close(files[0]);
-	if (files[1] != files[0]) {
-		close(files[1]);
+	close(fds[0]);
+	if (fds[1] != fds[0]) {
+		close(fds[1]);
 	}
 }
 
@@ -66,8 +66,8 @@ static void close_files(const int files[2])
 static void set_readable(const struct redlock_completions *completions, bool readable)
 {
 	uint64_t one = 1;
-	ssize_t done = readable ? write(completions->files[1], &one, sizeof one)
-				: read(completions->files[0], &one, sizeof one);
+	ssize_t done = readable ? write(completions->fds[1], &one, sizeof one)
+				: read(completions->fds[0], &one, sizeof one);
 
 	(void)done;
 }
@@ -76,19 +76,19 @@ static void set_readable(const struct redlock_completions *completions, bool rea
 
 /* Lock the queue and disable thread cancellation, because read() and write() are cancellation
  * points. Returns the previous cancellation state. */
-static int enter(struct redlock_completions *completions)
+static int lock_queue(struct redlock_completions *completions)
 {
-	int cancelling;
+	int cancel_state;
 
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancelling);
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
 	pthread_mutex_lock(&completions->guard);
-	return cancelling;
+	return cancel_state;
 }
 
-static void leave(struct redlock_completions *completions, int cancelling)
+static void unlock_queue(struct redlock_completions *completions, int cancel_state)
 {
 	pthread_mutex_unlock(&completions->guard);
-	pthread_setcancelstate(cancelling, NULL);
+	pthread_setcancelstate(cancel_state, NULL);
 }
 
 static void free_entry(struct rlk_completion *entry)
@@ -96,7 +96,7 @@ static void free_entry(struct rlk_completion *entry)
 	if (entry->on_end != NULL) {
 		entry->on_end(entry, false);
 	}
-	rlk_wipe(&entry->over.holder, sizeof entry->over.holder);
+	rlk_wipe(&entry->result.holder, sizeof entry->result.holder);
 	free(entry);
 }
 
@@ -113,11 +113,11 @@ static void free_lent(struct lent_warnings *lent)
 
 static void drop(struct redlock_completions *completions)
 {
-	int cancelling = enter(completions);
+	int cancel_state = lock_queue(completions);
 	bool last = --completions->users == 0;
 	struct rlk_completion *entry, *next;
 
-	leave(completions, cancelling);
+	unlock_queue(completions, cancel_state);
 	if (!last) {
 		return;
 	}
@@ -127,7 +127,7 @@ static void drop(struct redlock_completions *completions)
 	}
 	free(completions->warnings);
 	free_lent(completions->lent);
-	close_files(completions->files);
+	close_fds(completions->fds);
 	pthread_mutex_destroy(&completions->guard);
 	rlk_process_forget(&completions->process);
 	free(completions);
@@ -136,18 +136,18 @@ static void drop(struct redlock_completions *completions)
 int rlk_completion_open(struct rlk_completion *entry, struct redlock_completions *completions,
 			void *data)
 {
-	int cancelling;
+	int cancel_state;
 
-	entry->over.data = data;
+	entry->result.data = data;
 	if (completions == NULL) {
 		return 0;
 	}
 	if (rlk_is_forked(&completions->process)) {
 		return REDLOCK_EFORKED;
 	}
-	cancelling = enter(completions);
+	cancel_state = lock_queue(completions);
 	completions->users++;
-	leave(completions, cancelling);
+	unlock_queue(completions, cancel_state);
 	entry->completions = completions;
 	return 0;
 }
@@ -165,24 +165,24 @@ void rlk_completion_drop(struct rlk_completion *entry)
 void rlk_completion_done(struct rlk_completion *entry, int status)
 {
 	struct redlock_completions *completions = entry->completions;
-	int cancelling;
+	int cancel_state;
 
 	if (completions == NULL) {
 		free_entry(entry);
 		return;
 	}
 	/* If the operation has written no message, use the default one for its status. */
-	if (entry->over.error.status != status || entry->over.error.text[0] == '\0') {
-		rlk_error_of_status(&entry->over.error, status);
+	if (entry->result.error.status != status || entry->result.error.text[0] == '\0') {
+		rlk_error_of_status(&entry->result.error, status);
 	}
-	cancelling = enter(completions);
+	cancel_state = lock_queue(completions);
 	if (completions->first == NULL) {
 		set_readable(completions, true);
 	}
 	entry->next = NULL;
 	*completions->last = entry;
 	completions->last = &entry->next;
-	leave(completions, cancelling);
+	unlock_queue(completions, cancel_state);
 	drop(completions);
 }
 
@@ -227,14 +227,14 @@ void rlk_completion_queue_warning(const char *line, void *client)
 void rlk_completion_pass_warnings(const struct rlk_completion *entry,
 				  struct redlock_blocking *client)
 {
-	int cancelling;
+	int cancel_state;
 
 	if (entry->completions == NULL) {
 		return; /* Keep the warnings for an operation whose result is delivered. */
 	}
-	cancelling = enter(entry->completions);
+	cancel_state = lock_queue(entry->completions);
 	add_lines(&entry->completions->warnings, client->warnings);
-	leave(entry->completions, cancelling);
+	unlock_queue(entry->completions, cancel_state);
 	free(client->warnings);
 	client->warnings = NULL;
 }
@@ -272,12 +272,12 @@ int redlock_completions_new(struct redlock_completions **out)
 	}
 	rlk_reserve_standard_streams();
 	completions = calloc(1, sizeof *completions);
-	if (completions == NULL || open_files(completions->files) != 0) {
+	if (completions == NULL || open_fds(completions->fds) != 0) {
 		free(completions);
 		return REDLOCK_ENOMEM;
 	}
 	if (pthread_mutex_init(&completions->guard, NULL) != 0) {
-		close_files(completions->files);
+		close_fds(completions->fds);
 		free(completions);
 		return REDLOCK_ENOMEM;
 	}
@@ -290,12 +290,12 @@ int redlock_completions_new(struct redlock_completions **out)
 
 int redlock_completions_fd(const struct redlock_completions *completions)
 {
-	return completions == NULL ? -1 : completions->files[0];
+	return completions == NULL ? -1 : completions->fds[0];
 }
 
 static struct rlk_completion *take(struct redlock_completions *completions, const char **warnings)
 {
-	int cancelling = enter(completions);
+	int cancel_state = lock_queue(completions);
 	struct rlk_completion *entry = completions->first;
 
 	if (entry != NULL) {
@@ -306,11 +306,11 @@ static struct rlk_completion *take(struct redlock_completions *completions, cons
 		completions->last = &completions->first;
 		set_readable(completions, false);
 	}
-	leave(completions, cancelling);
+	unlock_queue(completions, cancel_state);
 	return entry;
 }
 
-_Static_assert(sizeof((struct rlk_completion *)0)->over ==
+_Static_assert(sizeof((struct rlk_completion *)0)->result ==
 		       offsetof(struct redlock_completion, warnings),
 	       "an entry has all of a result but the warnings");
 
@@ -332,8 +332,9 @@ bool redlock_completions_take_sized(struct redlock_completions *completions,
 		entry->on_end = NULL;
 	}
 	memset(completion, 0, size);
-	memcpy(completion, &entry->over, size < sizeof entry->over ? size : sizeof entry->over);
-	if (size >= sizeof entry->over + sizeof warnings) {
+	memcpy(completion, &entry->result,
+	       size < sizeof entry->result ? size : sizeof entry->result);
+	if (size >= sizeof entry->result + sizeof warnings) {
 		completion->warnings = warnings;
 	}
 	free_entry(entry);
@@ -347,7 +348,7 @@ void redlock_completions_free(struct redlock_completions *completions)
 	}
 	if (rlk_is_forked(&completions->process)) {
 		/* In a child, completions->guard may stay locked forever. */
-		close_files(completions->files);
+		close_fds(completions->fds);
 		return;
 	}
 	drop(completions);

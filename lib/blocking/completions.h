@@ -15,7 +15,7 @@ struct rlk_completion {
 		void *data;
 		struct redlock_error error;
 		struct redlock_holder holder;
-	} over;
+	} result;
 	/* An optional function that is called once before the entry is freed: when the program
 	 * takes the result, or when it is clear that the program never will. It may still change
 	 * the result. */

@@ -46,7 +46,7 @@ static void run_drain(struct rlk_call *call)
 		rlk_call_done(call, refusal);
 		return;
 	}
-	wait->drain.over = on_drained;
+	wait->drain.done = on_drained;
 	wait->timer.fire = on_timer;
 	if (wait->wait_ms != REDLOCK_WAIT_FOREVER) {
 		rlk_timer_set(&client->cluster.timers, &wait->timer,

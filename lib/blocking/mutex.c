@@ -483,7 +483,7 @@ static void on_adoption_end(struct rlk_completion *entry, bool collected)
 	int status = collected ? rlk_adoption_report(&started->operation) : 0;
 
 	if (status != 0) {
-		rlk_error_of_status(&entry->over.error, status);
+		rlk_error_of_status(&entry->result.error, status);
 	}
 	drop_mutex(started);
 }
@@ -518,7 +518,7 @@ int redlock_mutex_start(struct redlock_mutex *mutex, enum redlock_operation oper
 	}
 	started->what = operation;
 	started->operation = (struct rlk_operation){
-		.mutex = mutex, .wait_ms = wait_ms, .error = &started->entry.over.error};
+		.mutex = mutex, .wait_ms = wait_ms, .error = &started->entry.result.error};
 	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
 		keep_mutex(started);

@@ -93,12 +93,12 @@ struct redlock_mutex {
 	_Atomic bool revoked_by_close; /* Closing the client has revoked the adoption. */
 
 	/* See mutex_per_thread.c and mutex_thread_exit.c. */
-	struct redlock_mutex *handle; /* The program's pointer: this or the shared handle. */
-	struct rlk_pattern *pattern;  /* Set only in the shared handle. */
+	struct redlock_mutex *handle;	      /* This mutex itself, or its shared handle. */
+	struct rlk_pattern *pattern;	      /* Set only in the shared handle. */
 	_Atomic(struct redlock_mutex *) next; /* The list of mutexes behind the shared handle. */
 	_Atomic uintptr_t thread;	      /* The thread that has claimed this mutex, or 0. */
 	bool listed;			      /* This mutex is in that thread's list. */
-	struct redlock_mutex *held_before;    /* The next mutex in that list. */
+	struct redlock_mutex *next_held;      /* The next mutex in that list. */
 	struct rlk_call abandon_call;
 };
 

@@ -12,7 +12,7 @@
 #include "mutex.h"
 
 /* Replaces the ID of a thread that has exited, so that no other thread can claim its mutex. */
-#define ENDED ((uintptr_t)1)
+#define THREAD_EXITED ((uintptr_t)1)
 
 static void run_abandon(struct rlk_call *call)
 {
@@ -34,13 +34,13 @@ static void on_abandoned(struct rlk_call *call)
 	rlk_mutex_drop(RLK_CONTAINER_OF(call, struct redlock_mutex, abandon_call));
 }
 
-static void on_thread_end(void *last)
+static void on_thread_exit(void *last)
 {
 	struct redlock_mutex *own = last, *next;
 
 	for (; own != NULL; own = next) {
-		next = own->held_before;
-		atomic_store(&own->thread, ENDED);
+		next = own->next_held;
+		atomic_store(&own->thread, THREAD_EXITED);
 		if (rlk_call_start(own->client, &own->abandon_call, run_abandon, on_abandoned) !=
 		    0) {
 			rlk_mutex_drop(own);
@@ -53,20 +53,20 @@ static pthread_once_t once = PTHREAD_ONCE_INIT;
 static pthread_key_t key;
 static bool has_key; /* False if the key could not be created. */
 
-static void make_key(void)
+static void create_key(void)
 {
-	has_key = pthread_key_create(&key, on_thread_end) == 0;
+	has_key = pthread_key_create(&key, on_thread_exit) == 0;
 }
 
 void rlk_threads_watch(void)
 {
-	pthread_once(&once, make_key);
+	pthread_once(&once, create_key);
 }
 
 void rlk_thread_list(struct redlock_mutex *own)
 {
 	if (has_key) {
-		own->held_before = pthread_getspecific(key);
+		own->next_held = pthread_getspecific(key);
 		own->listed = pthread_setspecific(key, own) == 0;
 		atomic_fetch_add(&own->refs, own->listed);
 	}
@@ -78,11 +78,11 @@ void rlk_thread_unlist(struct redlock_mutex *own)
 
 	own->listed = false;
 	if (at == own) {
-		pthread_setspecific(key, own->held_before);
+		pthread_setspecific(key, own->next_held);
 	} else {
-		while (at->held_before != own) {
-			at = at->held_before;
+		while (at->next_held != own) {
+			at = at->next_held;
 		}
-		at->held_before = own->held_before;
+		at->next_held = own->next_held;
 	}
 }

@@ -8,7 +8,7 @@
 #include "call.h"
 #include "completions.h"
 
-struct question {
+struct request {
 	struct rlk_call call;
 	const void *resource;
 	size_t resource_len;
@@ -21,23 +21,22 @@ static void on_answer(struct redlock_client *client, int status,
 		      const struct redlock_holder *holder, const struct redlock_report *report,
 		      void *data)
 {
-	struct question *question = data;
+	struct request *request = data;
 
 	if (status == 0) {
-		*question->holder = *holder;
+		*request->holder = *holder;
 	} else if (status == REDLOCK_ENOQUORUM) {
-		rlk_explain(question->error, client,
-			    question->names_lock ? question->resource : NULL,
-			    question->resource_len, status, report);
+		rlk_explain(request->error, client, request->names_lock ? request->resource : NULL,
+			    request->resource_len, status, report);
 	}
-	rlk_call_done(&question->call, status);
+	rlk_call_done(&request->call, status);
 }
 
 static void run_peek(struct rlk_call *call)
 {
-	struct question *question = RLK_CONTAINER_OF(call, struct question, call);
-	int status = redlock_peek_ex(rlk_blocking_client(call->client), question->resource,
-				     question->resource_len, on_answer, question);
+	struct request *request = RLK_CONTAINER_OF(call, struct request, call);
+	int status = redlock_peek_ex(rlk_blocking_client(call->client), request->resource,
+				     request->resource_len, on_answer, request);
 
 	if (status != 0) {
 		rlk_call_done(call, status);
@@ -48,7 +47,7 @@ int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resour
 			     size_t resource_len, struct redlock_holder *holder,
 			     struct redlock_error *error)
 {
-	struct question question = {
+	struct request request = {
 		.resource = resource,
 		.resource_len = rlk_name_len(resource, resource_len),
 		.holder = holder,
@@ -56,11 +55,11 @@ int redlock_blocking_peek_ex(struct redlock_blocking *client, const void *resour
 		.names_lock = true,
 	};
 	int status = client == NULL || holder == NULL ? REDLOCK_EINVAL
-						      : rlk_call(client, &question.call, run_peek);
-	bool names_lock = status != 0 && question.resource_len > 0;
+						      : rlk_call(client, &request.call, run_peek);
+	bool names_lock = status != 0 && request.resource_len > 0;
 
 	if (status != REDLOCK_ENOQUORUM) {
-		rlk_explain_as(error, names_lock ? resource : NULL, question.resource_len, status,
+		rlk_explain_as(error, names_lock ? resource : NULL, request.resource_len, status,
 			       rlk_call_strerror(status));
 	}
 	return status;
@@ -76,13 +75,13 @@ int redlock_blocking_peek(struct redlock_blocking *client, const void *resource,
 
 struct started {
 	struct rlk_completion entry; /* Must be the first member. */
-	struct question question;
+	struct request request;
 	char resource[];
 };
 
 static void on_done(struct rlk_call *call)
 {
-	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, question.call)->entry,
+	rlk_completion_done_kept(&RLK_CONTAINER_OF(call, struct started, request.call)->entry,
 				 call);
 }
 
@@ -102,13 +101,13 @@ int redlock_peek_start(struct redlock_blocking *client, const void *resource, si
 		return REDLOCK_ENOMEM;
 	}
 	memcpy(started->resource, resource, resource_len);
-	started->question = (struct question){.resource = started->resource,
-					      .resource_len = resource_len,
-					      .holder = &started->entry.over.holder,
-					      .error = &started->entry.over.error};
+	started->request = (struct request){.resource = started->resource,
+					    .resource_len = resource_len,
+					    .holder = &started->entry.result.holder,
+					    .error = &started->entry.result.error};
 	status = rlk_completion_open(&started->entry, completions, data);
 	if (status == 0) {
-		status = rlk_call_start_kept(client, &started->question.call, run_peek, on_done);
+		status = rlk_call_start_kept(client, &started->request.call, run_peek, on_done);
 	}
 	if (status != 0) {
 		rlk_completion_drop(&started->entry);

@@ -16,7 +16,7 @@
 #include "completions.h"
 
 /* If the wait times out when the change is about to complete, check again after this time. */
-#define LOOK_AGAIN_US 20000
+#define RECHECK_US 20000
 
 struct change {
 	struct rlk_call call;
@@ -24,7 +24,7 @@ struct change {
 	const char *const *urls;
 	size_t url_count;
 	struct redlock_settings *settings; /* Used instead of the URLs, unless NULL. */
-	int unread;			   /* The error from reading the settings, or 0. */
+	int settings_status;		   /* The error from reading the settings, or 0. */
 	uint64_t wait_ms;
 	struct redlock_error *error; /* May be NULL. */
 };
@@ -53,7 +53,7 @@ static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 	if (rlk_set_nodes_leave(client, change, change->error)) {
 		rlk_call_done(&change->call, REDLOCK_ETIMEDOUT);
 	} else {
-		rlk_timer_set(&client->cluster.timers, timer, rlk_later(now_us, LOOK_AGAIN_US));
+		rlk_timer_set(&client->cluster.timers, timer, rlk_later(now_us, RECHECK_US));
 	}
 }
 
@@ -61,7 +61,7 @@ static void run_set_nodes(struct rlk_call *call)
 {
 	struct change *change = RLK_CONTAINER_OF(call, struct change, call);
 	struct redlock_client *client = rlk_blocking_client(call->client);
-	int status = change->unread;
+	int status = change->settings_status;
 
 	if (change->settings != NULL) {
 		status = rlk_set_nodes_of(client, change->settings, on_changed, change,
@@ -105,7 +105,7 @@ int redlock_blocking_set_nodes(struct redlock_blocking *client, const char *cons
 	}
 	rlk_error_of_status(error, 0);
 	if (url_count == 0) {
-		change.unread = redlock_settings_read(&change.settings, error);
+		change.settings_status = redlock_settings_read(&change.settings, error);
 	}
 	status = rlk_call(client, &change.call, run_set_nodes);
 	finish(&change, status);
@@ -169,9 +169,9 @@ int redlock_set_nodes_start(struct redlock_blocking *client, const char *const *
 		return REDLOCK_ENOMEM;
 	}
 	started->change.wait_ms = wait_ms;
-	started->change.error = &started->entry.over.error;
+	started->change.error = &started->entry.result.error;
 	if (url_count == 0) {
-		started->change.unread =
+		started->change.settings_status =
 			redlock_settings_read(&started->change.settings, started->change.error);
 	}
 	status = rlk_completion_open(&started->entry, completions, data);

@@ -203,7 +203,7 @@ static void open_handles(struct redlock_client *client)
 /* Also make room for nodes that are added while the client runs. */
 static bool make_links(struct redlock_client *client, const struct rlk_parsed_nodes *given)
 {
-	unsigned i, room = given->count + RLK_ROOM_MORE;
+	unsigned i, room = given->count + RLK_SPARE_NODES;
 
 	client->room = room < REDLOCK_NODES_MAX ? room : REDLOCK_NODES_MAX;
 	client->link = rlk_calloc(client, client->room * sizeof *client->link);

@@ -46,13 +46,13 @@ static int check_urls(const struct rlk_parsed_nodes *given, struct redlock_error
 static int check_file(const char *name, struct redlock_error *error)
 {
 	struct rlk_credentials_file file;
-	const char *wrong = rlk_credentials_file_read(&file, name);
+	const char *problem = rlk_credentials_file_read(&file, name);
 	char shown[RLK_PATH_SHOWN_MAX];
 
 	rlk_credentials_file_drop(&file);
-	return wrong == NULL ? 0
-			     : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s",
-					 rlk_path_shown(shown, name), wrong);
+	return problem == NULL ? 0
+			       : rlk_error(error, REDLOCK_EINVAL, "credentials_file: %s: %s",
+					   rlk_path_shown(shown, name), problem);
 }
 
 /* The three voters of a Cluster count as one, since they have one URL. */

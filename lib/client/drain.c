@@ -38,7 +38,7 @@ bool rlk_drain_check(struct redlock_client *client)
 	for (; drain != NULL; drain = next) {
 		next = drain->next;
 		/* The previous callback may have forked. */
-		drain->over(client, drain,
+		drain->done(client, drain,
 			    rlk_is_forked(&client->process) ? REDLOCK_EFORKED : status);
 	}
 	return true;
@@ -79,7 +79,7 @@ int redlock_client_drain(struct redlock_client *client, redlock_close_cb cb, voi
 	if (drain == NULL) {
 		return REDLOCK_ENOMEM;
 	}
-	*drain = (struct drain){{.over = on_drained}, cb, data};
+	*drain = (struct drain){{.done = on_drained}, cb, data};
 	rlk_drain_begin(client, &drain->drain);
 	return 0;
 }

@@ -7,7 +7,7 @@
 /* A caller that waits until the client holds no lock. */
 struct rlk_drain {
 	struct rlk_drain *next;
-	void (*over)(struct redlock_client *drained, struct rlk_drain *drain, int status);
+	void (*done)(struct redlock_client *drained, struct rlk_drain *drain, int status);
 };
 
 /* Stop acquiring locks, and call @drain->done() when none is held. */

@@ -17,7 +17,7 @@ struct pattern {
 };
 
 /* The first match wins, so specific phrases come before general ones. */
-static const struct pattern ours[] = {
+static const struct pattern library_errors[] = {
 	/* This message may quote a lock name or key format that contains another phrase. */
 	{RLK_PHRASE_IN_USE, REDLOCK_NODE_ERROR_OTHER},
 	{RLK_PHRASE_ANNOUNCED, REDLOCK_NODE_ERROR_ANNOUNCED},
@@ -65,7 +65,7 @@ static const struct pattern ours[] = {
 
 /* Errors of the operating system. They are tried after server replies, which may quote an error of
  * the server's own system. Go and Node.js begin these messages with a lowercase letter. */
-static const struct pattern of_system[] = {
+static const struct pattern system_errors[] = {
 	{"Connection refused", REDLOCK_NODE_ERROR_REFUSED},
 	{"connection refused", REDLOCK_NODE_ERROR_REFUSED},
 	{"o such file", REDLOCK_NODE_ERROR_NO_SOCKET},
@@ -94,12 +94,12 @@ enum redlock_node_error rlk_error_code_from_text(const char *text)
 	if (text == NULL || text[0] == '\0') {
 		return REDLOCK_NODE_ERROR_NONE;
 	}
-	code = find(ours, text);
+	code = find(library_errors, text);
 	/* A server's reply may follow any colon. */
 	for (at = text; at != NULL && code == REDLOCK_NODE_ERROR_OTHER; at = strchr(at + 1, ':')) {
 		code = rlk_reply_code(at);
 	}
-	return code != REDLOCK_NODE_ERROR_OTHER ? code : find(of_system, text);
+	return code != REDLOCK_NODE_ERROR_OTHER ? code : find(system_errors, text);
 }
 
 const char *redlock_next_step(const char *error)

@@ -42,7 +42,7 @@ static size_t shown_len(const char *resource, size_t len)
 
 /* A name may contain any bytes. Control characters are replaced, because they are unsafe in a
  * terminal or a log. */
-static void name(struct redlock_error *error, const char *resource, size_t len)
+static void write_lock_name(struct redlock_error *error, const char *resource, size_t len)
 {
 	size_t shown = shown_len(resource, len), i = 0, control;
 	char *at = stpcpy(error->text, "lock '");
@@ -336,7 +336,7 @@ void rlk_explain_as(struct redlock_error *error, const char *resource, size_t re
 	error->status = status;
 	error->text[0] = '\0';
 	if (resource != NULL) {
-		name(error, resource, resource_len);
+		write_lock_name(error, resource, resource_len);
 	}
 	APPEND(error, "%s", text);
 }

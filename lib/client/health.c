@@ -18,8 +18,8 @@
 #include "ports.h"
 #include "report.h"
 
-/* How soon to check a lock again whose first attempt is still in progress. */
-#define LOOK_AGAIN_US 20000
+/* If a lock's first attempt is still in progress, check again after this time. */
+#define RECHECK_US 20000
 
 /* ---- Locks that wait ------------------------------------------------------------------------- */
 
@@ -30,7 +30,7 @@ static bool is_waiting(const struct rlk_lock *core)
 
 /* The first attempt is always allowed to finish, because the nodes may have recovered without this
  * client noticing. */
-static bool has_just_begun(const struct rlk_lock *core)
+static bool is_first_attempt(const struct rlk_lock *core)
 {
 	return core->state == RLK_ACQUIRING && !core->acquiring.retries;
 }
@@ -42,16 +42,16 @@ static uint64_t end_waits(struct redlock_client *client, uint64_t now_us)
 	struct rlk_lock *core;
 
 	for (core = client->cluster.locks; core != NULL; core = core->next) {
-		uint64_t most_ms = rlk_lock_of(core)->quorum_wait_ms;
+		uint64_t limit_ms = rlk_lock_of(core)->quorum_wait_ms;
 
-		if (most_ms == 0 || !is_waiting(core)) {
+		if (limit_ms == 0 || !is_waiting(core)) {
 			continue;
 		}
 		since_us = core->asked_us > client->health.since_us ? core->asked_us
 								    : client->health.since_us;
-		until_us = rlk_later(since_us, rlk_us(most_ms - 1));
-		if (until_us <= now_us && has_just_begun(core)) {
-			until_us = rlk_later(now_us, LOOK_AGAIN_US);
+		until_us = rlk_later(since_us, rlk_us(limit_ms - 1));
+		if (until_us <= now_us && is_first_attempt(core)) {
+			until_us = rlk_later(now_us, RECHECK_US);
 		}
 		if (until_us <= now_us) {
 			rlk_lock_end(core, REDLOCK_ENOQUORUM);
@@ -90,7 +90,7 @@ static uint64_t find_voters(const struct redlock_client *client, uint64_t now_us
 }
 
 /* Returns true if on_quorum was called. */
-static bool change(struct redlock_client *client, enum rlk_quorum_state state, uint64_t now_us)
+static bool set_state(struct redlock_client *client, enum rlk_quorum_state state, uint64_t now_us)
 {
 	struct redlock_report report;
 
@@ -113,17 +113,17 @@ bool rlk_health_check(struct redlock_client *client)
 	const struct rlk_lists needed = rlk_early_needed(&client->cluster, now_us),
 			       *lists = &needed;
 	uint32_t voters, undecided;
-	bool told = false;
+	bool notified = false;
 
 	if (client->closing.requested) {
 		return false;
 	}
 	next_us = find_voters(client, now_us, &voters, &undecided);
 	if (rlk_lists_agree(lists, voters)) {
-		return health->state != RLK_ENOUGH && change(client, RLK_ENOUGH, now_us);
+		return health->state != RLK_ENOUGH && set_state(client, RLK_ENOUGH, now_us);
 	}
 	if (health->state != RLK_TOO_FEW && !rlk_lists_agree(lists, voters | undecided)) {
-		told = change(client, RLK_TOO_FEW, now_us);
+		notified = set_state(client, RLK_TOO_FEW, now_us);
 	}
 	if (health->state == RLK_TOO_FEW && health->check_us <= now_us) {
 		health->check_us = end_waits(client, now_us);
@@ -132,7 +132,7 @@ bool rlk_health_check(struct redlock_client *client)
 	if (next_us != RLK_NEVER && !client->closing.requested) {
 		rlk_timer_set(&client->cluster.timers, &health->timer, next_us);
 	}
-	return told;
+	return notified;
 }
 
 static void on_timer(struct rlk_timer *timer, uint64_t now_us)

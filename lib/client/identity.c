@@ -24,7 +24,7 @@
 /* An upper bound for the size of the name, excluding client_name. */
 #define PARTS_MAX                                                                                  \
 	(3 * (RLK_TOLD_HOST_MAX + RLK_TOLD_USER_MAX + RLK_TOLD_PURPOSE_MAX) + RLK_MARK_LEN + 64)
-#define RECENT_S 60
+#define CLOCK_SKEW_S 60
 
 /* ---- This client ----------------------------------------------------------------------------- */
 
@@ -64,10 +64,10 @@ static void find_program(char program[RLK_TOLD_PURPOSE_MAX + 1])
 }
 
 /* Write "/key=text" at @at, and return its end. */
-static char *add_part(char *at, const char *key, const char *text, size_t most)
+static char *add_part(char *at, const char *key, const char *text, size_t max_len)
 {
 	at += sprintf(at, "/%s=", key);
-	return rlk_percent_write(at, text, most, "-_.:@+,");
+	return rlk_percent_write(at, text, max_len, "-_.:@+,");
 }
 
 /* The last letters are the lowest bits. */
@@ -126,7 +126,7 @@ uint64_t rlk_asked_read(const char letters[RLK_ASKED_LEN], uint64_t now_s)
 	}
 	ago = (now_s - low) % span;
 	/* The other client's clock may be slightly ahead of ours. */
-	return ago > span - RECENT_S ? now_s : now_s - ago;
+	return ago > span - CLOCK_SKEW_S ? now_s : now_s - ago;
 }
 
 /* ---- Other clients --------------------------------------------------------------------------- */
@@ -147,16 +147,16 @@ static bool is_mark(const char *at)
 const char *rlk_identity_next(const char **text, const char **mark)
 {
 	static const char before[] = " name=";
-	const char *at, *name, *behind;
+	const char *at, *name, *end;
 
 	while ((at = strstr(*text, before)) != NULL) {
 		name = at + sizeof before - 1;
-		behind = name + strcspn(name, " \n");
-		*text = behind;
-		if (behind - name > (ptrdiff_t)(ID_LEN + RLK_MARK_LEN) &&
-		    memcmp(behind - RLK_MARK_LEN - ID_LEN, ID, ID_LEN) == 0 &&
-		    is_mark(behind - RLK_MARK_LEN)) {
-			*mark = behind - RLK_MARK_LEN;
+		end = name + strcspn(name, " \n");
+		*text = end;
+		if (end - name > (ptrdiff_t)(ID_LEN + RLK_MARK_LEN) &&
+		    memcmp(end - RLK_MARK_LEN - ID_LEN, ID, ID_LEN) == 0 &&
+		    is_mark(end - RLK_MARK_LEN)) {
+			*mark = end - RLK_MARK_LEN;
 			return name;
 		}
 	}

@@ -17,11 +17,11 @@
 
 struct redlock_lock {
 	struct redlock_client *client;
-	struct rlk_wait *wait;	       /* The state of on_waiting, or NULL. */
-	struct rlk_unless_held *taken; /* NULL without that option. */
-	uint64_t quorum_wait_ms;       /* 0 if only the overall wait time applies. */
-	struct redlock_mutex *mutex;   /* The mutex that owns this lock, or NULL. */
-	const char *resource;	       /* Stored after the core. */
+	struct rlk_wait *wait;		     /* The state of on_waiting, or NULL. */
+	struct rlk_unless_held *unless_held; /* NULL without that option. */
+	uint64_t quorum_wait_ms;	     /* 0 if only the overall wait time applies. */
+	struct redlock_mutex *mutex;	     /* The mutex that owns this lock, or NULL. */
+	const char *resource;		     /* Stored after the core. */
 	size_t resource_len;
 	redlock_lock_cb cb[RLK_EVENT_KINDS];
 	void *data[RLK_EVENT_KINDS - 1]; /* At-risk and lost share one entry. */

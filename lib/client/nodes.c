@@ -34,8 +34,8 @@ static unsigned find(const struct rlk_parsed_nodes *given, const struct rlk_url 
 
 /* The server of @url is already listed at @index. That is an error, unless it has the same URL and
  * is in the other list. */
-static int refuse_again(const struct rlk_parsed_nodes *given, unsigned list, unsigned index,
-			const struct rlk_url *url, unsigned number, struct redlock_error *error)
+static int check_duplicate(const struct rlk_parsed_nodes *given, unsigned list, unsigned index,
+			   const struct rlk_url *url, unsigned number, struct redlock_error *error)
 {
 	const struct rlk_url *same = &given->urls[index];
 
@@ -111,7 +111,7 @@ static int add_node(struct rlk_parsed_nodes *given, unsigned list, const struct 
 				 url->voters > 1 ? "; voters=3 counts as three" : "");
 	}
 	if (index < given->count) {
-		status = refuse_again(given, list, index, url, number, error);
+		status = check_duplicate(given, list, index, url, number, error);
 	} else {
 		given->urls[given->count++] = *url;
 	}
@@ -159,7 +159,7 @@ static int add_url(struct rlk_parsed_nodes *given, unsigned list, const char *te
 
 /* Returns true if @next looks like the rest of the group URL @url. Programs split lists at commas,
  * and the first piece of such a URL may be valid by itself. */
-static bool is_torn(const char *url, const char *next)
+static bool is_split_url(const char *url, const char *next)
 {
 	return url != NULL && next != NULL && rlk_group_scheme(url) > 0 &&
 	       strstr(next, "://") == NULL && !rlk_node_list_is_bar(next);
@@ -173,7 +173,7 @@ static int read_lists(struct rlk_parsed_nodes *given, const char *const *urls, s
 	size_t i;
 
 	for (i = 0; i < url_count && status == 0; i++) {
-		if (i + 1 < url_count && is_torn(urls[i], urls[i + 1])) {
+		if (i + 1 < url_count && is_split_url(urls[i], urls[i + 1])) {
 			return rlk_error(error, REDLOCK_EINVAL,
 					 RLK_SUBJECT_URL "%u: " RLK_GROUP_URL_TORN, number + 1);
 		}

@@ -5,7 +5,7 @@
 #include "client.h"
 
 /* A client has capacity for this many nodes beyond those that it is created with. */
-#define RLK_ROOM_MORE 8
+#define RLK_SPARE_NODES 8
 
 /* The URLs that a program has passed, with one entry for each distinct node. */
 struct rlk_parsed_nodes {

@@ -19,7 +19,7 @@ struct rlk_report_buffer {
 	struct redlock_list lists[RLK_LISTS_MAX];
 	uint32_t list_nodes[RLK_LISTS_MAX]; /* The node masks for which lists was computed. */
 	uint32_t ttl_ms;		    /* The lock's TTL, or 0 if the report has no lock. */
-	uint32_t no_expiry; /* Copied from the rlk_name of the last lock reported. */
+	uint32_t no_expiry;		    /* From the rlk_name of the last lock reported. */
 	enum rlk_risk risk; /* Set during a callback about a lease that is at risk or lost. */
 };
 

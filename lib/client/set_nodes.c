@@ -154,8 +154,8 @@ bool rlk_set_nodes_check(struct redlock_client *client)
 }
 
 /* Write an error message with each node that cannot vote, and the next step. */
-static void say_too_few(struct redlock_client *client, const struct rlk_node_change *change,
-			struct redlock_error *error)
+static void explain_too_few(struct redlock_client *client, const struct rlk_node_change *change,
+			    struct redlock_error *error)
 {
 	struct redlock_report report;
 
@@ -182,7 +182,7 @@ bool rlk_set_nodes_leave(struct redlock_client *client, const void *data,
 	}
 	switch (rlk_node_change_obstacle(&client->cluster, change)) {
 	case RLK_TOO_FEW_VOTERS:
-		say_too_few(client, change, error);
+		explain_too_few(client, change, error);
 		break;
 	case RLK_OLD_LEASE:
 		rlk_error(error, REDLOCK_ETIMEDOUT,

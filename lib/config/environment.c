@@ -16,7 +16,7 @@
 
 #define NAME_SIZE 64
 /* `redlock run` sets this for its command. */
-#define TTL_OF_RUN "REDLOCK_TTL_MS"
+#define RUN_TTL_VARIABLE "REDLOCK_TTL_MS"
 
 /* A setuid or setgid program must not trust the environment of the user who started it. */
 const char *rlk_environment_get(const char *name)
@@ -45,21 +45,21 @@ static const char *look_up(char name[NAME_SIZE], const char *word)
 static bool is_in_force(enum rlk_option_id id, const char *value, bool in_ms,
 			const struct redlock_options *in_force)
 {
-	struct redlock_options said = *in_force;
+	struct redlock_options parsed = *in_force;
 	char with_unit[32];
 
 	if (in_ms && isdigit((unsigned char)value[strlen(value) - 1])) {
 		snprintf(with_unit, sizeof with_unit, "%.20sms", value);
 		value = with_unit;
 	}
-	if (rlk_option_parse(id, &said, value, UINT32_MAX, strcasecmp) != NULL) {
+	if (rlk_option_parse(id, &parsed, value, UINT32_MAX, strcasecmp) != NULL) {
 		return false;
 	}
 	/* REDLOCK_MISMATCH_LOOK has no setting, and matches both "tell" and "refuse". */
 	if (id == RLK_OPTION_mismatch && in_force->mismatch == REDLOCK_MISMATCH_LOOK) {
-		return said.mismatch != REDLOCK_MISMATCH_IGNORE;
+		return parsed.mismatch != REDLOCK_MISMATCH_IGNORE;
 	}
-	return rlk_option_equals(id, &said, in_force);
+	return rlk_option_equals(id, &parsed, in_force);
 }
 
 static void append(char *text, const char *separator, const char *more)
@@ -83,7 +83,8 @@ static void list_option(char *text, enum rlk_option_id id, const struct redlock_
 		append(text, ", ", setting);
 	}
 	value = look_up(member, option->member);
-	if (value != NULL && strcmp(member, setting) != 0 && strcmp(member, TTL_OF_RUN) != 0 &&
+	if (value != NULL && strcmp(member, setting) != 0 &&
+	    strcmp(member, RUN_TTL_VARIABLE) != 0 &&
 	    !is_in_force(id, value, is_duration, in_force)) {
 		append(text, ", ", member);
 	}

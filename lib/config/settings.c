@@ -23,7 +23,7 @@
 #include "environment.h"
 #include "options.h"
 
-#define USUAL_FILE "/etc/redlock.conf"
+#define DEFAULT_FILE "/etc/redlock.conf"
 #define FILE_MAX_BYTES 65536 /* A longer file must be the wrong one. */
 /* The file sets no option beyond this offset. The size that an older program receives must not
  * include more, because some programs, such as the Python package 0.2.0, copy the options together
@@ -31,8 +31,8 @@
 #define SETTINGS_END offsetof(struct redlock_options, on_warning)
 
 /* The program gets a pointer to the first member. */
-struct found {
-	struct redlock_settings seen;
+struct loaded {
+	struct redlock_settings result;
 	struct rlk_settings settings;
 	struct rlk_node_list variable; /* The list in REDLOCK_NODES. */
 	const struct rlk_node_list *nodes;
@@ -42,49 +42,50 @@ struct found {
 
 /* ---- The file -------------------------------------------------------------------------------- */
 
-static int fail(const struct found *found, const char *why, struct redlock_error *error)
+static int fail(const struct loaded *loaded, const char *why, struct redlock_error *error)
 {
 	char shown[RLK_PATH_SHOWN_MAX];
 
-	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", rlk_path_shown(shown, found->file), why);
+	return rlk_error(error, REDLOCK_EINVAL, "%s: %s", rlk_path_shown(shown, loaded->file), why);
 }
 
 /* Format @reason with the option's line and its name in the file. Returns false, and writes
  * nothing, if the value does not come from the file. */
-static bool place_option(const struct found *found, enum rlk_option_id id, const char *reason,
-			 char *text, size_t size)
+static bool format_option_error(const struct loaded *loaded, enum rlk_option_id id,
+				const char *reason, char *text, size_t size)
 {
-	if (id == RLK_OPTION_COUNT || found->settings.lines[id] == 0) {
+	if (id == RLK_OPTION_COUNT || loaded->settings.lines[id] == 0) {
 		return false;
 	}
-	snprintf(text, size, "line %u: %s: %s", found->settings.lines[id],
+	snprintf(text, size, "line %u: %s: %s", loaded->settings.lines[id],
 		 rlk_option_table[id].setting, reason);
 	return true;
 }
 
-static int parse(struct found *found, const char *bytes, ssize_t length,
+static int parse(struct loaded *loaded, const char *bytes, ssize_t length,
 		 struct redlock_error *error)
 {
-	char wrong[512];
+	char problem[512];
 	struct rlk_bad_option bad;
 
 	if (length < 0) {
-		return fail(found, strerror(errno), error);
+		return fail(loaded, strerror(errno), error);
 	}
 	if (length > FILE_MAX_BYTES) {
-		return fail(found, "too long for a settings file: the limit is 64 KiB", error);
+		return fail(loaded, "too long for a settings file: the limit is 64 KiB", error);
 	}
-	if (!rlk_settings_parse(&found->settings, bytes, (size_t)length, wrong, sizeof wrong)) {
-		return fail(found, wrong, error);
+	if (!rlk_settings_parse(&loaded->settings, bytes, (size_t)length, problem,
+				sizeof problem)) {
+		return fail(loaded, problem, error);
 	}
-	bad = rlk_options_find_bad(found->settings.options);
+	bad = rlk_options_find_bad(loaded->settings.options);
 	if (bad.reason[0] == '\0') {
 		return 0;
 	}
-	if (!place_option(found, bad.id, bad.reason, wrong, sizeof wrong)) {
-		snprintf(wrong, sizeof wrong, "%s: %s", bad.subject, bad.reason);
+	if (!format_option_error(loaded, bad.id, bad.reason, problem, sizeof problem)) {
+		snprintf(problem, sizeof problem, "%s: %s", bad.subject, bad.reason);
 	}
-	return fail(found, wrong, error);
+	return fail(loaded, problem, error);
 }
 
 static bool has_password(const struct rlk_node_list *nodes)
@@ -100,36 +101,36 @@ static bool has_password(const struct rlk_node_list *nodes)
 	return false;
 }
 
-static int read_open_file(struct found *found, int file, struct redlock_error *error)
+static int read_open_file(struct loaded *loaded, int file, struct redlock_error *error)
 {
 	char *bytes = malloc(FILE_MAX_BYTES + 1);
-	struct stat about;
+	struct stat info;
 	int status;
 
 	if (bytes == NULL) {
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	status = parse(found, bytes, rlk_file_read(file, bytes, FILE_MAX_BYTES + 1), error);
+	status = parse(loaded, bytes, rlk_file_read(file, bytes, FILE_MAX_BYTES + 1), error);
 	rlk_wipe(bytes, FILE_MAX_BYTES + 1);
 	free(bytes);
-	found->seen.exposed = has_password(&found->settings.nodes) && fstat(file, &about) == 0 &&
-			      (about.st_mode & S_IROTH) != 0;
+	loaded->result.exposed = has_password(&loaded->settings.nodes) && fstat(file, &info) == 0 &&
+				 (info.st_mode & S_IROTH) != 0;
 	return status;
 }
 
 /* On Windows, the default file is in \etc of the current drive, which any user can create. It
  * cannot be trusted, but neither can it be ignored: without its key format, a client would lock
  * different keys from the clients that read it. */
-static int refuse_usual_file(const struct found *found, struct redlock_error *error)
+static int refuse_default_file(const struct loaded *loaded, struct redlock_error *error)
 {
-	return fail(found,
+	return fail(loaded,
 		    "not read on Windows, where any user can create it: delete it, or move it to a "
 		    "protected folder and set " RLK_FILE_VARIABLE " to its path",
 		    error);
 }
 
 /* The default file may be missing, but a file that REDLOCK_CONFIG names must exist. */
-static int read_file(struct found *found, struct redlock_error *error)
+static int read_file(struct loaded *loaded, struct redlock_error *error)
 {
 	const char *named = rlk_environment_get(RLK_FILE_VARIABLE);
 	int file, status;
@@ -138,76 +139,76 @@ static int read_file(struct found *found, struct redlock_error *error)
 		return rlk_error(error, REDLOCK_EINVAL,
 				 RLK_FILE_VARIABLE ": is set, but names no file");
 	}
-	found->file = strdup(named != NULL ? named : USUAL_FILE);
-	if (found->file == NULL) {
+	loaded->file = strdup(named != NULL ? named : DEFAULT_FILE);
+	if (loaded->file == NULL) {
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	file = open(found->file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+	file = open(loaded->file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
 	if (file < 0 && errno == ENOENT && named == NULL) {
 		return 0;
 	}
 	if (file < 0) {
-		return fail(found,
+		return fail(loaded,
 			    errno == EACCES ? "Permission denied: make it readable by the user "
 					      "that runs this program"
 					    : strerror(errno),
 			    error);
 	}
-	found->seen.file = found->file;
-	status = named == NULL && found->settings.windows ? refuse_usual_file(found, error)
-							  : read_open_file(found, file, error);
+	loaded->result.file = loaded->file;
+	status = named == NULL && loaded->settings.windows ? refuse_default_file(loaded, error)
+							   : read_open_file(loaded, file, error);
 	close(file);
 	return status;
 }
 
 /* ---- The nodes ------------------------------------------------------------------------------- */
 
-static int choose_nodes(struct found *found, struct redlock_error *error)
+static int choose_nodes(struct loaded *loaded, struct redlock_error *error)
 {
-	const char *list = rlk_environment_get(RLK_NODES_VARIABLE), *wrong;
+	const char *list = rlk_environment_get(RLK_NODES_VARIABLE), *problem;
 
-	found->nodes = &found->settings.nodes;
-	found->settings.nodes.source = found->file;
+	loaded->nodes = &loaded->settings.nodes;
+	loaded->settings.nodes.source = loaded->file;
 	if (list != NULL) {
-		found->nodes = &found->variable;
-		found->variable.source = RLK_NODES_VARIABLE;
-		wrong = rlk_node_list_add(&found->variable, list);
-		if (wrong == NULL && found->variable.count == 0) {
-			wrong = "is set, but names no node: expected URL,URL,...";
+		loaded->nodes = &loaded->variable;
+		loaded->variable.source = RLK_NODES_VARIABLE;
+		problem = rlk_node_list_add(&loaded->variable, list);
+		if (problem == NULL && loaded->variable.count == 0) {
+			problem = "is set, but names no node: expected URL,URL,...";
 		}
-		if (wrong == NULL) {
-			wrong = rlk_node_list_end(&found->variable);
+		if (problem == NULL) {
+			problem = rlk_node_list_end(&loaded->variable);
 		}
-		return wrong == NULL
-			       ? 0
-			       : rlk_error(error, REDLOCK_EINVAL, RLK_NODES_VARIABLE ": %s", wrong);
+		return problem == NULL ? 0
+				       : rlk_error(error, REDLOCK_EINVAL, RLK_NODES_VARIABLE ": %s",
+						   problem);
 	}
-	if (found->nodes->count == 0 && found->settings.windows && found->seen.file == NULL) {
+	if (loaded->nodes->count == 0 && loaded->settings.windows && loaded->result.file == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL,
 				 "%s: set " RLK_NODES_VARIABLE "=URL,URL,..., or " RLK_FILE_VARIABLE
 				 " to the path of a settings file",
 				 RLK_SUBJECT_NO_NODES);
 	}
-	if (found->nodes->count == 0) {
+	if (loaded->nodes->count == 0) {
 		return rlk_error(error, REDLOCK_EINVAL,
 				 "%s: set " RLK_NODES_VARIABLE
 				 "=URL,URL,..., or write nodes = URL, "
 				 "URL, ... into %s. To try it: eval \"$(redlock cluster start)\"; "
 				 "export REDLOCK_NODES",
-				 RLK_SUBJECT_NO_NODES, found->file);
+				 RLK_SUBJECT_NO_NODES, loaded->file);
 	}
 	return 0;
 }
 
-static int check_urls(const struct found *found, struct redlock_error *error)
+static int check_urls(const struct loaded *loaded, struct redlock_error *error)
 {
 	struct rlk_url url;
 	const char *bad = NULL;
 	size_t i, number = 0;
 
-	for (i = 0; bad == NULL && i < found->nodes->count; i++) {
-		if (!rlk_node_list_is_bar(found->nodes->urls[i])) {
-			bad = rlk_url_parse(&url, found->nodes->urls[i]);
+	for (i = 0; bad == NULL && i < loaded->nodes->count; i++) {
+		if (!rlk_node_list_is_bar(loaded->nodes->urls[i])) {
+			bad = rlk_url_parse(&url, loaded->nodes->urls[i]);
 			number++;
 		}
 	}
@@ -216,13 +217,13 @@ static int check_urls(const struct found *found, struct redlock_error *error)
 		return 0;
 	}
 	rlk_error(error, REDLOCK_EINVAL, RLK_SUBJECT_URL "%zu: %s", number, bad);
-	rlk_settings_place(&found->seen, error);
+	rlk_settings_place(&loaded->result, error);
 	return REDLOCK_EINVAL;
 }
 
 void rlk_settings_place(const struct redlock_settings *settings, struct redlock_error *error)
 {
-	const struct found *found = (const struct found *)settings;
+	const struct loaded *loaded = (const struct loaded *)settings;
 	char text[sizeof error->text];
 	enum rlk_option_id id;
 	const char *reason;
@@ -231,36 +232,37 @@ void rlk_settings_place(const struct redlock_settings *settings, struct redlock_
 		return;
 	}
 	id = rlk_option_of_message(error->text, &reason);
-	if (place_option(found, id, reason, text, sizeof text)) {
-		rlk_error(error, error->status, "%s: %s", found->file, text);
+	if (format_option_error(loaded, id, reason, text, sizeof text)) {
+		rlk_error(error, error->status, "%s: %s", loaded->file, text);
 		return;
 	}
-	rlk_node_list_explain(found->nodes, error->text, text, sizeof text);
+	rlk_node_list_explain(loaded->nodes, error->text, text, sizeof text);
 	rlk_error(error, error->status, "%s", text);
 }
 
 /* ---- The file and the nodes together --------------------------------------------------------- */
 
-static int fill(struct found *found, struct redlock_error *error)
+static int fill(struct loaded *loaded, struct redlock_error *error)
 {
-	int status = read_file(found, error);
+	int status = read_file(loaded, error);
 
 	if (status == 0) {
-		status = choose_nodes(found, error);
+		status = choose_nodes(loaded, error);
 	}
 	if (status == 0) {
-		status = check_urls(found, error);
+		status = check_urls(loaded, error);
 	}
 	if (status == 0) {
-		found->seen.url_count = found->nodes->count;
-		found->seen.urls = (const char *const *)found->nodes->urls;
-		found->seen.lines = found->nodes->lines;
-		found->seen.nodes_from = found->nodes->source;
-		found->seen.options = found->settings.options;
-		found->seen.accepts_unseen_failovers = found->settings.accepts_unseen_failovers;
-		found->seen.warning = rlk_environment_warning(found->warning, found->seen.options);
-		if (found->seen.accepts_unseen_failovers) {
-			found->seen.options->reserved = RLK_ACCEPTS_UNSEEN;
+		loaded->result.url_count = loaded->nodes->count;
+		loaded->result.urls = (const char *const *)loaded->nodes->urls;
+		loaded->result.lines = loaded->nodes->lines;
+		loaded->result.nodes_from = loaded->nodes->source;
+		loaded->result.options = loaded->settings.options;
+		loaded->result.accepts_unseen_failovers = loaded->settings.accepts_unseen_failovers;
+		loaded->result.warning =
+			rlk_environment_warning(loaded->warning, loaded->result.options);
+		if (loaded->result.accepts_unseen_failovers) {
+			loaded->result.options->reserved = RLK_ACCEPTS_UNSEEN;
 		}
 	}
 	return status;
@@ -270,47 +272,47 @@ int redlock_settings_read_sized(struct redlock_settings **settings, size_t optio
 				struct redlock_error *error)
 {
 	/* A program may know more options than this library, or fewer. */
-	size_t room = options_size > sizeof(struct redlock_options)
-			      ? options_size
-			      : sizeof(struct redlock_options);
-	struct found *found;
+	size_t alloc_size = options_size > sizeof(struct redlock_options)
+				    ? options_size
+				    : sizeof(struct redlock_options);
+	struct loaded *loaded;
 	int status;
 
 	if (settings == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, "settings: NULL");
 	}
-	found = calloc(1, sizeof *found);
-	if (found != NULL) {
-		found->settings.options = calloc(1, room);
+	loaded = calloc(1, sizeof *loaded);
+	if (loaded != NULL) {
+		loaded->settings.options = calloc(1, alloc_size);
 	}
-	if (found == NULL || found->settings.options == NULL) {
-		free(found);
+	if (loaded == NULL || loaded->settings.options == NULL) {
+		free(loaded);
 		return rlk_error_of_status(error, REDLOCK_ENOMEM);
 	}
-	redlock_options_init_sized(found->settings.options, room);
-	found->settings.options->size = options_size > SETTINGS_END ? options_size : SETTINGS_END;
-	found->settings.windows = rlk_is_windows();
-	status = fill(found, error);
+	redlock_options_init_sized(loaded->settings.options, alloc_size);
+	loaded->settings.options->size = options_size > SETTINGS_END ? options_size : SETTINGS_END;
+	loaded->settings.windows = rlk_is_windows();
+	status = fill(loaded, error);
 	if (status != 0) {
-		redlock_settings_free(&found->seen);
+		redlock_settings_free(&loaded->result);
 		return status;
 	}
-	*settings = &found->seen;
+	*settings = &loaded->result;
 	return rlk_error_of_status(error, 0);
 }
 
 void redlock_settings_free(struct redlock_settings *settings)
 {
-	struct found *found = (struct found *)settings;
+	struct loaded *loaded = (struct loaded *)settings;
 
-	if (found == NULL) {
+	if (loaded == NULL) {
 		return;
 	}
-	rlk_settings_clear(&found->settings);
-	rlk_node_list_clear(&found->variable);
-	free(found->settings.options);
-	free(found->file);
-	free(found);
+	rlk_settings_clear(&loaded->settings);
+	rlk_node_list_clear(&loaded->variable);
+	free(loaded->settings.options);
+	free(loaded->file);
+	free(loaded);
 }
 
 /* ---- Merging a program's options with the file ----------------------------------------------- */
@@ -337,10 +339,10 @@ static void merge_options(struct rlk_settings *settings, struct redlock_options 
 }
 
 /* All clients share the file's maximum TTL, so the program's ttl_ms must not exceed it. */
-static int check_ttl(const struct found *found, const struct redlock_options *options,
+static int check_ttl(const struct loaded *loaded, const struct redlock_options *options,
 		     struct redlock_error *error)
 {
-	unsigned line = found->settings.lines[RLK_OPTION_max_ttl_ms];
+	unsigned line = loaded->settings.lines[RLK_OPTION_max_ttl_ms];
 
 	if (line == 0 || options->ttl_ms <= options->max_ttl_ms) {
 		return 0;
@@ -349,34 +351,34 @@ static int check_ttl(const struct found *found, const struct redlock_options *op
 		error, REDLOCK_EINVAL,
 		"ttl_ms: %" PRIu32 " ms is above max-ttl, %" PRIu32
 		" ms, of %s: line %u: ask for less, or raise max-ttl for all clients of the nodes",
-		options->ttl_ms, options->max_ttl_ms, found->file, line);
+		options->ttl_ms, options->max_ttl_ms, loaded->file, line);
 }
 
 int rlk_settings_for(struct redlock_settings **settings, const struct redlock_options *given,
 		     struct redlock_error *error)
 {
-	struct redlock_settings *seen;
+	struct redlock_settings *result;
 	struct redlock_options options;
-	struct found *found;
+	struct loaded *loaded;
 	int status = rlk_options_copy(&options, given, error);
 
 	if (status == 0) {
-		status = redlock_settings_read(&seen, error);
+		status = redlock_settings_read(&result, error);
 	}
 	if (status != 0) {
 		return status;
 	}
 	/* NOLINTNEXTLINE(*uninitialized.Assign): it is set whenever the status is 0. */
-	found = (struct found *)seen;
-	merge_options(&found->settings, &options);
+	loaded = (struct loaded *)result;
+	merge_options(&loaded->settings, &options);
 	options.size = sizeof options;
-	*found->settings.options = options;
-	status = check_ttl(found, &options, error);
+	*loaded->settings.options = options;
+	status = check_ttl(loaded, &options, error);
 	if (status != 0) {
-		redlock_settings_free(seen);
+		redlock_settings_free(result);
 		return status;
 	}
-	*settings = seen;
+	*settings = result;
 	return 0;
 }
 
@@ -411,18 +413,18 @@ static struct redlock_nodes *copy_list(const struct rlk_node_list *list)
 	return nodes;
 }
 
-/* Copy @list to *@nodes, and clear it. @problem is the error from parsing it, or NULL. @source
+/* Copy @list to *@nodes, then clear @list. @problem is its parse error, or NULL. @source
  * names its origin for the error message. */
-static int hand_out_list(struct redlock_nodes **nodes, struct rlk_node_list *list,
-			 const char *source, const char *wrong, struct redlock_error *error)
+static int export_list(struct redlock_nodes **nodes, struct rlk_node_list *list, const char *source,
+		       const char *problem, struct redlock_error *error)
 {
 	int status;
 
-	if (wrong == NULL) {
-		wrong = list->count == 0 ? "names no node" : rlk_node_list_end(list);
+	if (problem == NULL) {
+		problem = list->count == 0 ? "names no node" : rlk_node_list_end(list);
 	}
-	if (wrong != NULL) {
-		status = rlk_error(error, REDLOCK_EINVAL, "%s: %s", source, wrong);
+	if (problem != NULL) {
+		status = rlk_error(error, REDLOCK_EINVAL, "%s: %s", source, problem);
 	} else {
 		*nodes = copy_list(list);
 		status = rlk_error_of_status(error, *nodes != NULL ? 0 : REDLOCK_ENOMEM);
@@ -433,8 +435,8 @@ static int hand_out_list(struct redlock_nodes **nodes, struct rlk_node_list *lis
 
 int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct redlock_error *error)
 {
-	const char *text = path == NULL ? getenv(RLK_NODES_VARIABLE) : "", *wrong;
-	struct rlk_node_list list = {.alone = true};
+	const char *text = path == NULL ? getenv(RLK_NODES_VARIABLE) : "", *problem;
+	struct rlk_node_list list = {.strict = true};
 	char shown[RLK_PATH_SHOWN_MAX];
 
 	if (nodes == NULL) {
@@ -444,19 +446,19 @@ int redlock_nodes_read(struct redlock_nodes **nodes, const char *path, struct re
 		return rlk_error(error, REDLOCK_EINVAL,
 				 RLK_NODES_VARIABLE ": not set, expected URL,URL,... of the nodes");
 	}
-	wrong = path == NULL ? rlk_node_list_add(&list, text) : rlk_node_list_read(&list, path);
-	return hand_out_list(nodes, &list,
-			     path != NULL ? rlk_path_shown(shown, path) : RLK_NODES_VARIABLE, wrong,
-			     error);
+	problem = path == NULL ? rlk_node_list_add(&list, text) : rlk_node_list_read(&list, path);
+	return export_list(nodes, &list,
+			   path != NULL ? rlk_path_shown(shown, path) : RLK_NODES_VARIABLE, problem,
+			   error);
 }
 
 int redlock_nodes_parse(struct redlock_nodes **nodes, const char *text, struct redlock_error *error)
 {
-	struct rlk_node_list list = {.alone = true};
+	struct rlk_node_list list = {.strict = true};
 
 	if (nodes == NULL || text == NULL) {
 		return rlk_error(error, REDLOCK_EINVAL, "%s: NULL",
 				 nodes == NULL ? "nodes" : "text");
 	}
-	return hand_out_list(nodes, &list, "nodes", rlk_node_list_add(&list, text), error);
+	return export_list(nodes, &list, "nodes", rlk_node_list_add(&list, text), error);
 }

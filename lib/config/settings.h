@@ -35,7 +35,7 @@ struct rlk_settings {
  * returns false and writes a message with the line number to @problem. Call rlk_settings_clear() in
  * either case. */
 bool rlk_settings_parse(struct rlk_settings *settings, const char *bytes, size_t length,
-			char *wrong, size_t size);
+			char *problem, size_t size);
 
 /* Free the contents of @settings, after overwriting any passwords. */
 void rlk_settings_clear(struct rlk_settings *settings);

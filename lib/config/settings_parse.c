@@ -35,7 +35,7 @@ struct reader {
 	struct rlk_settings *settings;
 	unsigned line;
 	bool in_list; /* The last setting was a list of nodes, which may continue. */
-	char *wrong;
+	char *problem;
 	size_t size;
 };
 
@@ -66,20 +66,21 @@ static unsigned find_setting(const char *name)
 /* Append "nodes, a, b and c" to @text. */
 static void list_settings(char *text, size_t size)
 {
-	const char *held = setting_name(RLK_SETTING_NODES), *separator = "";
+	const char *pending = setting_name(RLK_SETTING_NODES), *separator = "";
 	unsigned which;
 
 	for (which = 0; which < RLK_OPTION_COUNT; which++) {
 		if (setting_name(which) != NULL) {
-			snprintf(text + strlen(text), size - strlen(text), "%s%s", separator, held);
-			held = setting_name(which);
+			snprintf(text + strlen(text), size - strlen(text), "%s%s", separator,
+				 pending);
+			pending = setting_name(which);
 			separator = ", ";
 		}
 	}
-	snprintf(text + strlen(text), size - strlen(text), " and %s", held);
+	snprintf(text + strlen(text), size - strlen(text), " and %s", pending);
 }
 
-static size_t least(size_t a, size_t b, size_t c)
+static size_t min3(size_t a, size_t b, size_t c)
 {
 	size_t ab = a < b ? a : b;
 
@@ -100,7 +101,7 @@ static size_t edit_distance(const char *word, const char *known)
 		row[0] = i + 1;
 		for (j = 0; j < length; j++) {
 			above = row[j + 1];
-			row[j + 1] = least(above + 1, row[j] + 1, corner + (word[i] != known[j]));
+			row[j + 1] = min3(above + 1, row[j] + 1, corner + (word[i] != known[j]));
 			corner = above;
 		}
 	}
@@ -160,12 +161,12 @@ static bool is_comment(const char *at)
 
 static char *skip_export(char *at)
 {
-	char *behind = strncmp(at, "export", 6) == 0 ? skip_blanks(at + 6) : at;
+	char *after = strncmp(at, "export", 6) == 0 ? skip_blanks(at + 6) : at;
 
-	return behind > at + 6 ? behind : at;
+	return after > at + 6 ? after : at;
 }
 
-static void make_plain(char *name)
+static void normalize_name(char *name)
 {
 	for (; *name != '\0'; name++) {
 		*name = *name == '_' ? '-' : (char)tolower((unsigned char)*name);
@@ -174,7 +175,7 @@ static void make_plain(char *name)
 
 static bool split_setting(struct line *line, char *at)
 {
-	char *end, *sign, *value;
+	char *end, *delimiter, *value;
 
 	at = skip_export(at);
 	at += strncmp(at, "--", 2) == 0 ? 2 : 0;
@@ -182,14 +183,14 @@ static bool split_setting(struct line *line, char *at)
 	while (isalnum((unsigned char)*end) || *end == '-' || *end == '_') {
 		end++;
 	}
-	sign = skip_blanks(end);
-	if (end == at || (*sign != '=' && *sign != ':')) {
+	delimiter = skip_blanks(end);
+	if (end == at || (*delimiter != '=' && *delimiter != ':')) {
 		return false;
 	}
-	value = skip_blanks(sign + 1);
-	value += *sign == ':' ? rlk_block_sign(value) : 0;
+	value = skip_blanks(delimiter + 1);
+	value += *delimiter == ':' ? rlk_yaml_indicator(value) : 0;
 	*end = '\0';
-	make_plain(at);
+	normalize_name(at);
 	line->name = at + (strncmp(at, PREFIX, strlen(PREFIX)) == 0 ? strlen(PREFIX) : 0);
 	line->value = value;
 	return true;
@@ -228,7 +229,7 @@ static size_t closes(const char *open, const char *at)
 static const char *unquote(struct line *line, size_t length)
 {
 	const char *open = line->value;
-	char *end = line->value + length, *behind;
+	char *end = line->value + length, *after;
 
 	while (*end != '\0' && closes(open, end) == 0) {
 		end++;
@@ -236,8 +237,8 @@ static const char *unquote(struct line *line, size_t length)
 	if (*end == '\0') {
 		return "missing closing quote";
 	}
-	behind = skip_blanks(end + closes(open, end));
-	if (*behind != '\0' && !is_comment(behind)) {
+	after = skip_blanks(end + closes(open, end));
+	if (*after != '\0' && !is_comment(after)) {
 		return "unexpected text after the closing quote";
 	}
 	*end = '\0';
@@ -250,13 +251,13 @@ static void cut_comment(char *at)
 {
 	char *end = at;
 	size_t length;
-	bool set_off = true;
+	bool after_blank = true;
 
-	while (*at != '\0' && !(set_off && is_comment(at))) {
+	while (*at != '\0' && !(after_blank && is_comment(at))) {
 		length = rlk_blank_at(at);
-		set_off = length > 0;
-		at += set_off ? length : 1;
-		end = set_off ? end : at;
+		after_blank = length > 0;
+		at += after_blank ? length : 1;
+		end = after_blank ? end : at;
 	}
 	*end = '\0';
 }
@@ -266,14 +267,14 @@ static void cut_comment(char *at)
 static const char *unwrap_value(struct line *line)
 {
 	size_t length = rlk_quote_at(line->value);
-	const char *wrong = NULL;
+	const char *problem = NULL;
 
 	if (length > 0 && *line->value != '<' && *line->value != '>') {
-		wrong = unquote(line, length);
+		problem = unquote(line, length);
 	} else {
 		cut_comment(line->value);
 	}
-	return wrong == NULL && line->value[0] == '\0' ? "has no value" : wrong;
+	return problem == NULL && line->value[0] == '\0' ? "has no value" : problem;
 }
 
 /* ---- Values ---------------------------------------------------------------------------------- */
@@ -320,42 +321,42 @@ static const char *add_credentials_file(struct rlk_settings *settings, const cha
 static const char *set_option(struct rlk_settings *settings, enum rlk_option_id id,
 			      const char *value)
 {
-	const char *wrong;
+	const char *problem;
 
 	if (id == RLK_OPTION_credentials_file) {
 		return add_credentials_file(settings, value);
 	}
-	wrong = rlk_option_parse(id, settings->options, value,
-				 rlk_option_table[RLK_OPTION_max_ttl_ms].max, strcasecmp);
-	if (wrong == NULL && id == RLK_OPTION_refuse_unseen_failovers) {
+	problem = rlk_option_parse(id, settings->options, value,
+				   rlk_option_table[RLK_OPTION_max_ttl_ms].max, strcasecmp);
+	if (problem == NULL && id == RLK_OPTION_refuse_unseen_failovers) {
 		settings->accepts_unseen_failovers = !settings->options->refuse_unseen_failovers;
 	}
-	return rlk_option_table[id].kind == RLK_KIND_PATH ? check_path(settings, value) : wrong;
+	return rlk_option_table[id].kind == RLK_KIND_PATH ? check_path(settings, value) : problem;
 }
 
 /* ---- Error messages -------------------------------------------------------------------------- */
 
 /* Write the error message. Always returns false, which the caller can return in turn. */
-static bool complain(const struct reader *reader, const char *name, const char *what)
+static bool fail(const struct reader *reader, const char *name, const char *what)
 {
-	snprintf(reader->wrong, reader->size, "line %u: %s%s%s", reader->line, name,
+	snprintf(reader->problem, reader->size, "line %u: %s%s%s", reader->line, name,
 		 name[0] != '\0' ? ": " : "", what);
 	return false;
 }
 
 /* An unknown name is shown only if it resembles a known one, because it might otherwise be part of
  * a password. */
-static bool complain_of_name(const struct reader *reader, const char *name)
+static bool fail_unknown_name(const struct reader *reader, const char *name)
 {
 	const char *meant = suggest_setting(name);
 	char what[384] = "no such setting: the settings are ";
 
 	if (meant == NULL) {
 		list_settings(what, sizeof what);
-		return complain(reader, "", what);
+		return fail(reader, "", what);
 	}
 	snprintf(what, sizeof what, "no such setting: did you mean %s?", meant);
-	return complain(reader, name, what);
+	return fail(reader, name, what);
 }
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
@@ -366,7 +367,7 @@ static bool is_list(unsigned which)
 }
 
 /* "node" and "credentials-file" may be given once for each node, like the command's options. */
-static bool is_again(const struct rlk_settings *settings, unsigned which)
+static bool is_repeated(const struct rlk_settings *settings, unsigned which)
 {
 	const unsigned *lines = settings->lines;
 
@@ -381,25 +382,25 @@ static bool add_urls(const struct reader *reader, const char *name, const char *
 {
 	struct rlk_node_list *nodes = &reader->settings->nodes;
 	size_t i = nodes->count;
-	const char *wrong = rlk_node_list_add_urls(nodes, text);
+	const char *problem = rlk_node_list_add_urls(nodes, text);
 
 	for (; i < nodes->count; i++) {
 		nodes->lines[i] = reader->line;
 	}
-	return wrong == NULL || complain(reader, name, wrong);
+	return problem == NULL || fail(reader, name, problem);
 }
 
 static bool read_setting(struct reader *reader, struct line *line)
 {
 	struct rlk_settings *settings = reader->settings;
 	unsigned which = find_setting(line->name);
-	const char *wrong;
+	const char *problem;
 
 	if (which == RLK_SETTINGS) {
-		return complain_of_name(reader, line->name);
+		return fail_unknown_name(reader, line->name);
 	}
-	if (is_again(settings, which)) {
-		return complain(reader, setting_name(which), "given twice: keep one");
+	if (is_repeated(settings, which)) {
+		return fail(reader, setting_name(which), "given twice: keep one");
 	}
 	if (settings->lines[which] == 0) {
 		settings->lines[which] = reader->line;
@@ -408,11 +409,11 @@ static bool read_setting(struct reader *reader, struct line *line)
 	if (reader->in_list) {
 		return add_urls(reader, setting_name(which), line->value);
 	}
-	wrong = unwrap_value(line);
-	if (wrong == NULL) {
-		wrong = set_option(settings, which, line->value);
+	problem = unwrap_value(line);
+	if (problem == NULL) {
+		problem = set_option(settings, which, line->value);
 	}
-	return wrong == NULL || complain(reader, setting_name(which), wrong);
+	return problem == NULL || fail(reader, setting_name(which), problem);
 }
 
 /* Returns true if the line may be the rest of a group's URL, whose "host:port" looks like a
@@ -431,10 +432,10 @@ static bool read_line(struct reader *reader, char *text)
 	enum line_kind kind = split_line(&line, text);
 
 	if (continues_group(reader, kind)) {
-		return complain(reader, "",
-				reader->settings->nodes.unfinished
-					? RLK_GROUP_URL_TORN
-					: "expected NAME = VALUE, or else " RLK_GROUP_URL_TORN);
+		return fail(reader, "",
+			    reader->settings->nodes.unfinished
+				    ? RLK_GROUP_URL_TORN
+				    : "expected NAME = VALUE, or else " RLK_GROUP_URL_TORN);
 	}
 	switch (kind) {
 	case LINE_EMPTY:
@@ -444,39 +445,39 @@ static bool read_line(struct reader *reader, char *text)
 	case LINE_URLS:
 		return reader->in_list
 			       ? add_urls(reader, "nodes", line.value)
-			       : complain(reader, "", "a URL without a name: expected nodes = URL");
+			       : fail(reader, "", "a URL without a name: expected nodes = URL");
 	default:
-		return complain(reader, "", "expected NAME = VALUE, such as key-format = lock:%s");
+		return fail(reader, "", "expected NAME = VALUE, such as key-format = lock:%s");
 	}
 }
 
 /* ---- Checks across settings ------------------------------------------------------------------ */
 
-static bool complain_of(struct reader *reader, unsigned which, const char *what)
+static bool fail_setting(struct reader *reader, unsigned which, const char *what)
 {
 	reader->line = reader->settings->lines[which];
-	return complain(reader, setting_name(which), what);
+	return fail(reader, setting_name(which), what);
 }
 
 static bool check_nodes(struct reader *reader)
 {
 	const unsigned *lines = reader->settings->lines;
-	const char *wrong;
+	const char *problem;
 
 	if ((lines[RLK_SETTING_NODES] > 0 || lines[RLK_SETTING_NODE] > 0) &&
 	    reader->settings->nodes.count == 0) {
-		return complain_of(
+		return fail_setting(
 			reader, lines[RLK_SETTING_NODES] > 0 ? RLK_SETTING_NODES : RLK_SETTING_NODE,
 			"names no node: expected URLs such as redis://HOST:PORT");
 	}
-	wrong = rlk_node_list_end(&reader->settings->nodes);
-	if (wrong != NULL) {
-		snprintf(reader->wrong, reader->size, "%s", wrong);
+	problem = rlk_node_list_end(&reader->settings->nodes);
+	if (problem != NULL) {
+		snprintf(reader->problem, reader->size, "%s", problem);
 	}
-	return wrong == NULL;
+	return problem == NULL;
 }
 
-static bool check_together(struct reader *reader)
+static bool check_consistency(struct reader *reader)
 {
 	const unsigned *lines = reader->settings->lines;
 	struct redlock_options *options = reader->settings->options;
@@ -485,16 +486,16 @@ static bool check_together(struct reader *reader)
 		return false;
 	}
 	if (options->tls_cert_file != NULL && options->tls_key_file == NULL) {
-		return complain_of(reader, RLK_OPTION_tls_cert_file, "needs tls-key, too");
+		return fail_setting(reader, RLK_OPTION_tls_cert_file, "needs tls-key, too");
 	}
 	if (options->tls_key_file != NULL && options->tls_cert_file == NULL) {
-		return complain_of(reader, RLK_OPTION_tls_key_file, "needs tls-cert, too");
+		return fail_setting(reader, RLK_OPTION_tls_key_file, "needs tls-cert, too");
 	}
 	if (options->ttl_ms > options->max_ttl_ms && lines[RLK_OPTION_ttl_ms] > 0) {
-		return complain_of(reader, RLK_OPTION_ttl_ms,
-				   lines[RLK_OPTION_max_ttl_ms] > 0
-					   ? "longer than max-ttl"
-					   : "longer than max-ttl, which is a minute by default");
+		return fail_setting(reader, RLK_OPTION_ttl_ms,
+				    lines[RLK_OPTION_max_ttl_ms] > 0
+					    ? "longer than max-ttl"
+					    : "longer than max-ttl, which is a minute by default");
 	}
 	rlk_option_limit_ttl(options);
 	return true;
@@ -503,31 +504,31 @@ static bool check_together(struct reader *reader)
 /* ---- The whole file -------------------------------------------------------------------------- */
 
 bool rlk_settings_parse(struct rlk_settings *settings, const char *bytes, size_t length,
-			char *wrong, size_t size)
+			char *problem, size_t size)
 {
-	struct reader reader = {.settings = settings, .wrong = wrong, .size = size};
+	struct reader reader = {.settings = settings, .problem = problem, .size = size};
 	char *text = settings->text = rlk_file_normalize(bytes, length), *end;
-	bool right = true;
+	bool ok = true;
 
 	if (text == NULL) {
-		snprintf(wrong, size, "not a text file: save it as plain text");
+		snprintf(problem, size, "not a text file: save it as plain text");
 		return false;
 	}
 	settings->text_size = strlen(text) + 1;
 	settings->credentials_files = calloc(1, settings->text_size);
 	if (settings->credentials_files == NULL) {
-		snprintf(wrong, size, "out of memory");
+		snprintf(problem, size, "out of memory");
 		return false;
 	}
-	for (; right && text != NULL; text = end) {
+	for (; ok && text != NULL; text = end) {
 		end = strchr(text, '\n');
 		if (end != NULL) {
 			*end++ = '\0';
 		}
 		reader.line++;
-		right = read_line(&reader, text);
+		ok = read_line(&reader, text);
 	}
-	return right && check_together(&reader);
+	return ok && check_consistency(&reader);
 }
 
 void rlk_settings_clear(struct rlk_settings *settings)

@@ -22,8 +22,8 @@ struct party {
 	struct redlock_client_info info;
 	struct rlk_identity identity;
 	char digest[DIGEST_LEN + 1], head[RLK_TOKEN_HEAD_LEN + 1];
-	uint32_t on;	   /* A bit mask of the nodes that report this client. */
-	uint64_t since_us; /* When the client began to wait, by the clocks of the nodes. */
+	uint32_t node_mask; /* A bit mask of the nodes that report this client. */
+	uint64_t since_us;  /* When the client began to wait, by the clocks of the nodes. */
 	int64_t left_ms[REDLOCK_NODES_MAX];
 	struct party *next;
 };
@@ -101,7 +101,7 @@ static bool note_line(struct parties *parties, unsigned node, const char *line)
 		return false;
 	}
 	party->info.nodes++;
-	party->on |= UINT32_C(1) << node;
+	party->node_mask |= UINT32_C(1) << node;
 	party->left_ms[node] = ms;
 	party->since_us = party->info.role == REDLOCK_ROLE_WAITING ? (uint64_t)ms : 0;
 	return true;
@@ -160,15 +160,15 @@ static void note_connections(struct parties *parties, const char *text)
 /* ---- The result ------------------------------------------------------------------------------ */
 
 /* Returns the largest value that a quorum of any one list reaches. No value may be less than -1. */
-static int64_t quorum_th(const struct redlock_client *client, const int64_t *values)
+static int64_t quorum_value(const struct redlock_client *client, const int64_t *values)
 {
-	uint64_t above[REDLOCK_NODES_MAX] = {0};
+	uint64_t shifted[REDLOCK_NODES_MAX] = {0};
 	unsigned i;
 
 	for (i = 0; i < client->cluster.node_count; i++) {
-		above[i] = (uint64_t)(values[i] + 1);
+		shifted[i] = (uint64_t)(values[i] + 1);
 	}
-	return (int64_t)rlk_lists_most(&client->cluster.lists, above, UINT32_MAX) - 1;
+	return (int64_t)rlk_lists_most(&client->cluster.lists, shifted, UINT32_MAX) - 1;
 }
 
 static size_t quorum_count(const struct redlock_client *client, const size_t *counts)
@@ -179,15 +179,16 @@ static size_t quorum_count(const struct redlock_client *client, const size_t *co
 	for (i = 0; i < client->cluster.node_count; i++) {
 		values[i] = (int64_t)counts[i];
 	}
-	return (size_t)quorum_th(client, values);
+	return (size_t)quorum_value(client, values);
 }
 
 /* Parties that are not on a quorum of the nodes sort last. */
 static bool comes_before(const struct party *a, const struct party *b,
 			 const struct rlk_lists *lists)
 {
-	if (rlk_lists_any_agrees(lists, a->on) != rlk_lists_any_agrees(lists, b->on)) {
-		return rlk_lists_any_agrees(lists, a->on);
+	if (rlk_lists_any_agrees(lists, a->node_mask) !=
+	    rlk_lists_any_agrees(lists, b->node_mask)) {
+		return rlk_lists_any_agrees(lists, a->node_mask);
 	}
 	if (a->info.role != b->info.role) {
 		return a->info.role < b->info.role;
@@ -214,7 +215,7 @@ static size_t sort(struct parties *parties)
 		}
 		party->next = *at;
 		*at = party;
-		count += rlk_lists_any_agrees(lists, party->on);
+		count += rlk_lists_any_agrees(lists, party->node_mask);
 	}
 	parties->first = sorted;
 	return count;
@@ -238,7 +239,7 @@ static void complete(const struct parties *parties, struct party *party)
 	uint64_t now_us = parties->client->cluster.ports->wall_us(parties->client);
 	struct redlock_client_info *info = &party->info;
 
-	info->remaining_ms = quorum_th(parties->client, party->left_ms);
+	info->remaining_ms = quorum_value(parties->client, party->left_ms);
 	info->asked_ms = -1;
 	if (info->role == REDLOCK_ROLE_WAITING) {
 		info->remaining_ms = -1;
@@ -370,8 +371,8 @@ static void note_refusal(struct parties *parties, unsigned node, const struct rl
 	}
 }
 
-static void heard_connections(struct rlk_survey *survey, unsigned node,
-			      const struct rlk_answer *answer)
+static void on_connections(struct rlk_survey *survey, unsigned node,
+			   const struct rlk_answer *answer)
 {
 	struct parties *parties = &look_of(survey)->search->parties;
 
@@ -392,7 +393,7 @@ static void done_connections(struct rlk_survey *survey, bool closed)
 
 /* ---- First survey: owner tokens -------------------------------------------------------------- */
 
-static void heard_holders(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
+static void on_holders(struct rlk_survey *survey, unsigned node, const struct rlk_answer *answer)
 {
 	struct search *search = look_of(survey)->search;
 
@@ -405,7 +406,7 @@ static void heard_holders(struct rlk_survey *survey, unsigned node, const struct
 static void done_holders(struct rlk_survey *survey, bool closed)
 {
 	static const struct rlk_survey connections = {
-		.look = RLK_LOOK_CLIENTS, .heard = heard_connections, .done = done_connections};
+		.look = RLK_LOOK_CLIENTS, .heard = on_connections, .done = done_connections};
 	struct search *search = look_of(survey)->search;
 
 	search->status = closed ? rlk_client_refusal(search->parties.client) : search->status;
@@ -430,7 +431,7 @@ int redlock_find_clients(struct redlock_client *client, const void *resource, si
 			 redlock_clients_cb cb, void *data)
 {
 	struct rlk_survey holders = {
-		.look = RLK_LOOK_HOLDERS, .heard = heard_holders, .done = done_holders};
+		.look = RLK_LOOK_HOLDERS, .heard = on_holders, .done = done_holders};
 	struct search *search;
 	struct rlk_name *name;
 	int refusal;

@@ -27,7 +27,7 @@
 
 /* ---- Callbacks ------------------------------------------------------------------------------- */
 
-/* Returns true if the callback of @operation has not been called yet. Until then, the program sees
+/* Returns true if the callback of @operation is outstanding. Until it is called, the program sees
  * the operation as in progress, even if the core has decided it. */
 static bool is_pending(const struct redlock_lock *lock, enum rlk_event operation)
 {
@@ -44,16 +44,16 @@ static void cancel_pending(struct redlock_lock *lock, enum rlk_event operation)
 
 /* Returns the status to report to the program now. Other callbacks, a busy loop or a fork may have
  * come between the decision of the core and this callback. */
-static int status_now(struct redlock_lock *lock, enum rlk_event news, int status,
+static int status_now(struct redlock_lock *lock, enum rlk_event event, int status,
 		      const struct redlock_report *report)
 {
 	int refusal = rlk_client_end(lock->client);
-	bool begins_lease = status == 0 && (news == RLK_ACQUIRED || news == RLK_EXTENDED);
+	bool begins_lease = status == 0 && (event == RLK_ACQUIRED || event == RLK_EXTENDED);
 
-	if (lock->core.freed || (lock->cancelled & 1U << news) != 0) {
+	if (lock->core.freed || (lock->cancelled & 1U << event) != 0) {
 		return REDLOCK_ECANCELED;
 	}
-	if (news == RLK_LOST && lock->abandoned && status == REDLOCK_EEXPIRED) {
+	if (event == RLK_LOST && lock->abandoned && status == REDLOCK_EEXPIRED) {
 		return REDLOCK_EABANDONED;
 	}
 	if (refusal != REDLOCK_EFORKED && (!begins_lease || report->validity_ms > 0)) {
@@ -64,9 +64,9 @@ static int status_now(struct redlock_lock *lock, enum rlk_event news, int status
 
 /* Returns why the lease is at risk, has expired or was lost, if @event with @status reports
  * that. */
-static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event news, int status)
+static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event event, int status)
 {
-	if (news == RLK_AT_RISK || news == RLK_LOST || rlk_event_is_due(core, RLK_LOST)) {
+	if (event == RLK_AT_RISK || event == RLK_LOST || rlk_event_is_due(core, RLK_LOST)) {
 		return (enum rlk_risk)core->risk;
 	}
 	/* With a token from the program, the lease may never have existed. */
@@ -77,72 +77,72 @@ static enum rlk_risk risk_of(const struct rlk_lock *core, enum rlk_event news, i
 }
 
 /* The client outlives the callback, because a lock is not freed while its events are delivered. */
-static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum rlk_event news,
+static void call_with_risk(struct redlock_lock *lock, redlock_lock_cb cb, enum rlk_event event,
 			   int status, const struct redlock_report *report)
 {
 	struct rlk_report_buffer *buffer = &lock->client->report;
 
-	buffer->risk = risk_of(&lock->core, news, status);
-	cb(lock, status, report, *rlk_data_of(lock, news));
+	buffer->risk = risk_of(&lock->core, event, status);
+	cb(lock, status, report, *rlk_data_of(lock, event));
 	buffer->risk = RLK_RISK_NONE;
 }
 
-static void tell(struct rlk_lock *core, enum rlk_event news, int status)
+static void on_event(struct rlk_lock *core, enum rlk_event event, int status)
 {
 	struct redlock_lock *lock = rlk_lock_of(core);
-	redlock_lock_cb cb = lock->cb[news];
+	redlock_lock_cb cb = lock->cb[event];
 	struct redlock_report report;
 	bool succeeded = status == 0;
 
-	if (news == RLK_ACQUIRED) {
+	if (event == RLK_ACQUIRED) {
 		rlk_wait_end(lock);
-		if (lock->taken != NULL) {
-			rlk_unless_held_end(lock->taken);
+		if (lock->unless_held != NULL) {
+			rlk_unless_held_end(lock->unless_held);
 		}
-	} else if (news == RLK_AT_RISK && rlk_lock_is_at_max_hold(core)) {
+	} else if (event == RLK_AT_RISK && rlk_lock_is_at_max_hold(core)) {
 		rlk_warn_of_max_hold(&lock->client->links, lock->resource, lock->resource_len);
 	}
-	if (cb == NULL || (news == RLK_AT_RISK && rlk_is_forked(&lock->client->process))) {
+	if (cb == NULL || (event == RLK_AT_RISK && rlk_is_forked(&lock->client->process))) {
 		return;
 	}
 	rlk_report(lock, &report);
-	status = status_now(lock, news, status, &report);
+	status = status_now(lock, event, status, &report);
 	if (succeeded) {
-		rlk_lock_told(core, news, status);
+		rlk_lock_told(core, event, status);
 	}
-	if (news == RLK_AT_RISK) {
+	if (event == RLK_AT_RISK) {
 		report.reason = core->reason;
-		call_with_risk(lock, cb, news, status, &report);
+		call_with_risk(lock, cb, event, status, &report);
 		return;
 	}
-	if (news == RLK_ACQUIRED) {
-		bool is_unconfirmed = status == REDLOCK_ETIMEDOUT && lock->taken != NULL;
+	if (event == RLK_ACQUIRED) {
+		bool is_unconfirmed = status == REDLOCK_ETIMEDOUT && lock->unless_held != NULL;
 
 		report.reason = is_unconfirmed ? REDLOCK_EHELD : core->reason;
 	}
-	if (news != RLK_LOST) {
+	if (event != RLK_LOST) {
 		/* Clear this first, because the callback may start the next operation. */
-		lock->cb[news] = NULL;
-		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << news));
+		lock->cb[event] = NULL;
+		lock->cancelled = (uint8_t)(lock->cancelled & ~(1U << event));
 	}
 	if (status != 0) {
-		call_with_risk(lock, cb, news, status, &report);
+		call_with_risk(lock, cb, event, status, &report);
 	} else {
-		cb(lock, status, &report, *rlk_data_of(lock, news));
+		cb(lock, status, &report, *rlk_data_of(lock, event));
 	}
 }
 
 /* Free what the options on_waiting and unless_held have added to a lock. */
 static void free_extras(struct redlock_lock *lock)
 {
-	if (lock->taken != NULL && lock->taken->key != NULL) {
-		rlk_name_drop(&lock->client->cluster, lock->taken->key);
+	if (lock->unless_held != NULL && lock->unless_held->key != NULL) {
+		rlk_name_drop(&lock->client->cluster, lock->unless_held->key);
 	}
-	rlk_free(lock->client, lock->taken);
+	rlk_free(lock->client, lock->unless_held);
 	rlk_free(lock->client, lock->wait);
 }
 
-static void gone(struct rlk_lock *core)
+static void on_freed(struct rlk_lock *core)
 {
 	struct redlock_lock *lock = rlk_lock_of(core);
 	struct redlock_client *client = lock->client;
@@ -154,7 +154,7 @@ static void gone(struct rlk_lock *core)
 	rlk_client_gone(client);
 }
 
-static const struct rlk_lock_user lock_user = {tell, gone};
+static const struct rlk_lock_user lock_user = {on_event, on_freed};
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
@@ -189,8 +189,8 @@ int rlk_plain_acquire(struct redlock_lock *lock, uint64_t wait_ms, redlock_lock_
 			rlk_wait_begin(lock);
 			rlk_health_wait_begin(lock);
 		}
-		if (lock->taken != NULL) {
-			rlk_unless_held_begin(lock->taken);
+		if (lock->unless_held != NULL) {
+			rlk_unless_held_begin(lock->unless_held);
 		}
 	}
 	return status;
@@ -318,12 +318,12 @@ _Static_assert(REDLOCK_RESOURCES_MAX == RLK_PARTS_MAX, "a name has room for them
 static uint32_t ttl_of(const struct redlock_client *client,
 		       const struct redlock_lock_options *options)
 {
-	uint32_t told_ms = options->ttl_in_token && options->token != NULL
-				   ? rlk_token_ttl_read(options->token, options->token_len)
-				   : 0;
+	uint32_t token_ttl_ms = options->ttl_in_token && options->token != NULL
+					? rlk_token_ttl_read(options->token, options->token_len)
+					: 0;
 
-	if (told_ms != 0 && told_ms <= client->options.max_ttl_ms) {
-		return told_ms;
+	if (token_ttl_ms != 0 && token_ttl_ms <= client->options.max_ttl_ms) {
+		return token_ttl_ms;
 	}
 	return options->ttl_ms != 0 ? options->ttl_ms : client->options.ttl_ms;
 }
@@ -480,15 +480,15 @@ static struct redlock_lock *allocate(struct redlock_client *client, size_t token
 }
 
 /* Allocate the state of the option unless_held. Returns 0 or REDLOCK_ENOMEM. */
-static int open_taken(struct redlock_lock *lock, const struct redlock_resource *first)
+static int open_unless_held(struct redlock_lock *lock, const struct redlock_resource *first)
 {
-	lock->taken = rlk_calloc(lock->client, sizeof *lock->taken);
-	if (lock->taken == NULL) {
+	lock->unless_held = rlk_calloc(lock->client, sizeof *lock->unless_held);
+	if (lock->unless_held == NULL) {
 		return REDLOCK_ENOMEM;
 	}
-	rlk_unless_held_init(lock->taken, &lock->core,
+	rlk_unless_held_init(lock->unless_held, &lock->core,
 			     rlk_key(lock->client, first->bytes, first->len));
-	return lock->taken->key != NULL ? 0 : REDLOCK_ENOMEM;
+	return lock->unless_held->key != NULL ? 0 : REDLOCK_ENOMEM;
 }
 
 /* @resources must be sorted and free of duplicates. @first is the resource that the program listed
@@ -514,7 +514,7 @@ static int create_sorted(struct redlock_lock **out, struct redlock_client *clien
 		status = rlk_wait_open(lock, options);
 	}
 	if (status == 0 && options->unless_held) {
-		status = open_taken(lock, first);
+		status = open_unless_held(lock, first);
 	}
 	if (status != 0) {
 		discard(client, lock, name);

@@ -59,11 +59,11 @@ static void relabel_wait(struct redlock_report *report, const struct rlk_slot *s
 }
 
 static void call_back(struct rlk_slot *slot, enum rlk_event event, int status,
-		      const struct redlock_report *of_slot)
+		      const struct redlock_report *slot_report)
 {
 	struct rlk_permit *permit = permit_of(slot);
 	struct redlock_lock *lock = &permit->handle;
-	struct redlock_report report = *of_slot;
+	struct redlock_report report = *slot_report;
 	redlock_lock_cb cb = lock->cb[event];
 
 	relabel(&report, slot);
@@ -250,13 +250,13 @@ static void on_waiting(struct redlock_lock *lock, int status, const struct redlo
 {
 	struct rlk_slot *slot = data;
 	struct rlk_permit *permit = permit_of(slot);
-	struct redlock_report of_permit = *report;
+	struct redlock_report permit_report = *report;
 
 	(void)lock;
 	if (slot == first_asked(slot->slots)) {
-		relabel_wait(&of_permit, slot);
+		relabel_wait(&permit_report, slot);
 		/* This may free the permit. */
-		permit->on_waiting(&permit->handle, status, &of_permit,
+		permit->on_waiting(&permit->handle, status, &permit_report,
 				   *rlk_data_of(&permit->handle, RLK_LOST));
 	}
 }
@@ -391,11 +391,11 @@ int rlk_permit_release(struct redlock_lock *lock, redlock_lock_cb cb, void *data
 
 /* The next callback of a slot completes the acquire with @status. The report is on @reported or, if
  * that is NULL, on the slot of that callback. */
-static void stop_acquire(struct rlk_permit *permit, int status, struct rlk_slot *witness)
+static void stop_acquire(struct rlk_permit *permit, int status, struct rlk_slot *reported)
 {
 	rlk_slots_cancel(&permit->slots);
 	permit->refusal.status = 0;
-	permit->stop = (struct rlk_slot_error){status, witness};
+	permit->stop = (struct rlk_slot_error){status, reported};
 }
 
 int rlk_permit_cancel(struct redlock_lock *lock)

@@ -21,8 +21,8 @@ struct rlk_permit {
 	struct redlock_lock_options options; /* The options for the slots' locks. */
 	struct rlk_slot *_Atomic held;	     /* The held slot, or NULL. Any thread may read it. */
 	unsigned due;			     /* The number of pending or running slot callbacks. */
-	bool releasing;		       /* A release is in progress, even without a callback. */
-	bool freed;		       /* The memory remains until no callback is due. */
+	bool releasing;			     /* Set during a release, even without a callback. */
+	bool freed;			     /* The memory remains until no callback is due. */
 	struct redlock_lock *lost;     /* The slot whose lost lease may still have keys, or NULL. */
 	struct rlk_slot_error refusal; /* The latest refusal during this acquire. */
 	struct rlk_slot_error stop;    /* The acquire was stopped, and its callback is due. */

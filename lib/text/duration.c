@@ -53,13 +53,13 @@ static uint64_t read_billionths(const char **text)
 {
 	uint64_t billionths = 0;
 	uint64_t weight = 1000000000;
-	bool below = false;
+	bool round_up = false;
 	for (; **text >= '0' && **text <= '9'; ++*text) {
 		weight /= 10;
 		billionths += weight * (uint64_t)(**text - '0');
-		below = below || (weight == 0 && **text != '0');
+		round_up = round_up || (weight == 0 && **text != '0');
 	}
-	return billionths + below;
+	return billionths + round_up;
 }
 
 /* A number and its unit, such as "30s" or "1.5 h". */
@@ -67,7 +67,7 @@ struct part {
 	uint64_t whole;
 	uint64_t billionths;
 	uint64_t unit_ms;
-	bool named; /* The unit was given. */
+	bool has_unit;
 };
 
 static bool read_part(const char **text, struct part *part)
@@ -84,7 +84,7 @@ static bool read_part(const char **text, struct part *part)
 	const char *name = *text + (**text == ' ');
 	size_t length = strspn(name, LETTERS);
 	if (length > 0) {
-		part->named = true;
+		part->has_unit = true;
 		part->unit_ms = unit_ms(name, length);
 		*text = name + length;
 	}
@@ -118,7 +118,7 @@ const char *rlk_duration(const char *text, uint64_t max_ms, uint64_t *ms)
 		bool first = at == text;
 		at += !first && *at == ' ';
 		if (!read_part(&at, &part) || part.unit_ms >= last_unit_ms ||
-		    (!part.named && !(first && *at == '\0'))) {
+		    (!part.has_unit && !(first && *at == '\0'))) {
 			return not_duration;
 		}
 		last_unit_ms = part.unit_ms;

@@ -26,7 +26,7 @@ ssize_t rlk_file_read(int fd, char *bytes, size_t size)
 
 /* ---- Encodings and line endings -------------------------------------------------------------- */
 
-struct coding {
+struct encoding {
 	size_t unit; /* Bytes per code unit: 1 for UTF-8 and other supersets of ASCII. */
 	bool little; /* True if little-endian. */
 	size_t mark; /* The length of the byte-order mark. */
@@ -35,7 +35,7 @@ struct coding {
 /* The longest marks come first, because the mark of UTF-32LE begins with that of UTF-16LE. */
 static const struct {
 	const char *mark;
-	struct coding coding;
+	struct encoding encoding;
 } marks[] = {
 	{"\xff\xfe\0\0", {4, true, 4}}, {"\0\0\xfe\xff", {4, false, 4}},
 	{"\xef\xbb\xbf", {1, true, 3}}, {"\xff\xfe", {2, true, 2}},
@@ -44,37 +44,37 @@ static const struct {
 
 /* Without a byte-order mark, assume that the first character is ASCII, and infer the encoding from
  * its zero bytes. */
-static struct coding guess(const char *bytes, size_t length)
+static struct encoding guess(const char *bytes, size_t length)
 {
 	bool zero[4] = {false};
 	for (size_t i = 0; i < 4 && i < length; i++) {
 		zero[i] = bytes[i] == '\0';
 	}
 	if (length >= 4 && zero[2] && zero[0] != zero[3] && zero[1]) {
-		return (struct coding){4, zero[3], 0};
+		return (struct encoding){4, zero[3], 0};
 	}
 	if (length >= 2 && zero[0] != zero[1]) {
-		return (struct coding){2, zero[1], 0};
+		return (struct encoding){2, zero[1], 0};
 	}
-	return (struct coding){1, true, 0};
+	return (struct encoding){1, true, 0};
 }
 
-static struct coding find_coding(const char *bytes, size_t length)
+static struct encoding find_encoding(const char *bytes, size_t length)
 {
 	for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
-		size_t size = marks[i].coding.mark;
+		size_t size = marks[i].encoding.mark;
 		if (length >= size && memcmp(bytes, marks[i].mark, size) == 0) {
-			return marks[i].coding;
+			return marks[i].encoding;
 		}
 	}
 	return guess(bytes, length);
 }
 
-static uint32_t read_unit(const char *bytes, const struct coding *coding)
+static uint32_t read_unit(const char *bytes, const struct encoding *encoding)
 {
 	uint32_t value = 0;
-	for (size_t i = 0; i < coding->unit; i++) {
-		size_t at = coding->little ? coding->unit - 1 - i : i;
+	for (size_t i = 0; i < encoding->unit; i++) {
+		size_t at = encoding->little ? encoding->unit - 1 - i : i;
 		value = value << 8 | (unsigned char)bytes[at];
 	}
 	return value;
@@ -97,12 +97,12 @@ static char *put_utf8(char *to, uint32_t point)
 
 /* Convert to UTF-8, which takes at most three bytes for a two-byte unit, and four for a four-byte
  * unit. Returns the end of the output. */
-static char *decode(char *to, const char *bytes, size_t length, const struct coding *coding)
+static char *decode(char *to, const char *bytes, size_t length, const struct encoding *encoding)
 {
 	uint32_t high = 0;
-	for (size_t i = coding->mark; i + coding->unit <= length; i += coding->unit) {
-		uint32_t value = read_unit(bytes + i, coding);
-		if (coding->unit == 1) {
+	for (size_t i = encoding->mark; i + encoding->unit <= length; i += encoding->unit) {
+		uint32_t value = read_unit(bytes + i, encoding);
+		if (encoding->unit == 1) {
 			*to++ = (char)value;
 		} else if (value >= 0xd800 && value < 0xdc00) {
 			high = value;
@@ -117,7 +117,7 @@ static char *decode(char *to, const char *bytes, size_t length, const struct cod
 }
 
 /* Replace CR LF, a lone CR, and Unicode's line and paragraph separators with '\n'. */
-static void end_lines(char *text)
+static void normalize_newlines(char *text)
 {
 	char *to = text;
 	/* NOLINTNEXTLINE(*UndefinedBinaryOperatorResult): the caller terminates the text. */
@@ -138,17 +138,17 @@ static void end_lines(char *text)
 
 char *rlk_file_normalize(const char *bytes, size_t length)
 {
-	struct coding coding = find_coding(bytes, length);
+	struct encoding encoding = find_encoding(bytes, length);
 	char *text = malloc(length / 2 * 3 + 4);
 	if (text == NULL) {
 		return NULL;
 	}
-	char *end = decode(text, bytes, length, &coding);
+	char *end = decode(text, bytes, length, &encoding);
 	*end = '\0';
 	if (strlen(text) != (size_t)(end - text)) {
 		free(text);
 		return NULL;
 	}
-	end_lines(text);
+	normalize_newlines(text);
 	return text;
 }

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define LETTERS_MAX 256
+#define POINTS_MAX 256
 
 /* The parameters that RFC 3492, section 5, sets for host names. */
 enum { BASE = 36, T_MIN = 1, T_MAX = 26, SKEW = 38, DAMP = 700, FIRST_BIAS = 72, FIRST_N = 128 };
@@ -29,7 +29,7 @@ static void put(struct text *out, char c)
 /* ---- UTF-8 ----------------------------------------------------------------------------------- */
 
 /* Decode the code point at *@text, and advance past it. Returns false if it is invalid. */
-static bool next_letter(const char **text, uint32_t *letter)
+static bool next_code_point(const char **text, uint32_t *point)
 {
 	static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
 	const unsigned char *at = (const unsigned char *)*text;
@@ -43,22 +43,21 @@ static bool next_letter(const char **text, uint32_t *letter)
 	if (more == 4 || at[0] > 0xf4) {
 		return false;
 	}
-	*letter = more == 0 ? at[0] : at[0] & (0x3fU >> more);
+	*point = more == 0 ? at[0] : at[0] & (0x3fU >> more);
 	for (i = 1; i <= more; i++) {
 		if ((at[i] & 0xc0) != 0x80) {
 			return false; /* This also catches the terminating NUL. */
 		}
-		*letter = *letter << 6 | (at[i] & 0x3f);
+		*point = *point << 6 | (at[i] & 0x3f);
 	}
 	*text += 1 + more;
-	return *letter >= least[more] && *letter <= 0x10ffff &&
-	       (*letter < 0xd800 || *letter > 0xdfff);
+	return *point >= least[more] && *point <= 0x10ffff && (*point < 0xd800 || *point > 0xdfff);
 }
 
 /* Some writing systems separate labels with other dots. */
-static bool is_dot(uint32_t letter)
+static bool is_dot(uint32_t point)
 {
-	return letter == '.' || letter == 0x3002 || letter == 0xff0e || letter == 0xff61;
+	return point == '.' || point == 0x3002 || point == 0xff0e || point == 0xff61;
 }
 
 /* ---- Punycode -------------------------------------------------------------------------------- */
@@ -96,13 +95,13 @@ static void put_number(struct text *out, uint32_t number, uint32_t bias)
 	}
 }
 
-static uint32_t least_from(const uint32_t *letters, uint32_t count, uint32_t from)
+static uint32_t least_from(const uint32_t *points, uint32_t count, uint32_t from)
 {
 	uint32_t least = UINT32_MAX, i;
 
 	for (i = 0; i < count; i++) {
-		if (letters[i] >= from && letters[i] < least) {
-			least = letters[i];
+		if (points[i] >= from && points[i] < least) {
+			least = points[i];
 		}
 	}
 	return least;
@@ -111,17 +110,17 @@ static uint32_t least_from(const uint32_t *letters, uint32_t count, uint32_t fro
 /* Encode the non-ASCII code points in ascending order, each as a delta that combines its value and
  * its position. This cannot overflow, because there are at most 256 code points, each below
  * 2^21. */
-static void put_beyond(struct text *out, const uint32_t *letters, uint32_t count, uint32_t plain)
+static void put_non_ascii(struct text *out, const uint32_t *points, uint32_t count, uint32_t plain)
 {
 	uint32_t n = FIRST_N, delta = 0, bias = FIRST_BIAS, done = plain, next, i;
 
 	while (done < count) {
-		next = least_from(letters, count, n);
+		next = least_from(points, count, n);
 		delta += (next - n) * (done + 1);
 		n = next;
 		for (i = 0; i < count; i++) {
-			delta += letters[i] < n;
-			if (letters[i] == n) {
+			delta += points[i] < n;
+			if (points[i] == n) {
 				put_number(out, delta, bias);
 				bias = next_bias(delta, done + 1, done == plain);
 				delta = 0;
@@ -133,44 +132,44 @@ static void put_beyond(struct text *out, const uint32_t *letters, uint32_t count
 	}
 }
 
-static void put_label(struct text *out, const uint32_t *letters, uint32_t count)
+static void put_label(struct text *out, const uint32_t *points, uint32_t count)
 {
 	uint32_t plain = 0, i;
 
 	for (i = 0; i < count; i++) {
-		plain += letters[i] < 0x80;
+		plain += points[i] < 0x80;
 	}
 	for (i = 0; i < 4 && plain < count; i++) {
 		put(out, "xn--"[i]);
 	}
 	for (i = 0; i < count; i++) {
-		if (letters[i] < 0x80) {
-			put(out, (char)letters[i]);
+		if (points[i] < 0x80) {
+			put(out, (char)points[i]);
 		}
 	}
 	if (plain > 0 && plain < count) {
 		put(out, '-');
 	}
-	put_beyond(out, letters, count, plain);
+	put_non_ascii(out, points, count, plain);
 }
 
 bool rlk_idna(const char *host, char *out, size_t size)
 {
 	struct text text = {out, out + size, false};
-	uint32_t letters[LETTERS_MAX], count = 0;
+	uint32_t points[POINTS_MAX], count = 0;
 
 	while (*host != '\0') {
-		if (count == LETTERS_MAX || !next_letter(&host, &letters[count])) {
+		if (count == POINTS_MAX || !next_code_point(&host, &points[count])) {
 			return false;
 		}
 		count++;
-		if (is_dot(letters[count - 1])) {
-			put_label(&text, letters, count - 1);
+		if (is_dot(points[count - 1])) {
+			put_label(&text, points, count - 1);
 			put(&text, '.');
 			count = 0;
 		}
 	}
-	put_label(&text, letters, count);
+	put_label(&text, points, count);
 	*text.at = '\0';
 	return !text.full;
 }

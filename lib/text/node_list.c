@@ -38,11 +38,10 @@ static size_t address_length(const char *text)
 		length += text[length] == ']';
 	}
 	size_t port = text[length] == ':' ? strspn(text + length + 1, DIGITS) : 0;
-	const char *behind = text + length + 1 + port;
+	const char *after = text + length + 1 + port;
 	/* A longer number is not a port, and may be the password in "redis://user:password". */
-	return port > 0 && port <= 5 && (*behind == '\0' || *behind == '/')
-		       ? (size_t)(behind - text)
-		       : length;
+	return port > 0 && port <= 5 && (*after == '\0' || *after == '/') ? (size_t)(after - text)
+									  : length;
 }
 
 /* Returns true if @path is a database such as "/0", a colon without a port, or empty. */
@@ -93,9 +92,9 @@ bool rlk_hide_password(char *shown, size_t size, const char *url)
 
 struct reader {
 	struct rlk_node_list *list;
-	unsigned line;	    /* 0 if the text is not from a file. */
-	bool named;	    /* "REDLOCK_NODES=" was read. */
-	size_t count_first; /* The length of the list before this text was added. */
+	unsigned line;	      /* 0 if the text is not from a file. */
+	bool named;	      /* "REDLOCK_NODES=" was read. */
+	size_t initial_count; /* The length of the list before this text was added. */
 };
 
 /* JSON may escape each '/' with a '\'. A valid URL never contains a '\'. */
@@ -110,30 +109,30 @@ static void unescape(char *url)
 	*to = '\0';
 }
 
-__attribute__((format(printf, 2, 3))) static const char *complain(struct reader *reader,
-								  const char *format, ...)
+__attribute__((format(printf, 2, 3))) static const char *fail(struct reader *reader,
+							      const char *format, ...)
 {
-	char *wrong = reader->list->wrong;
-	size_t size = sizeof reader->list->wrong;
+	char *problem = reader->list->problem;
+	size_t size = sizeof reader->list->problem;
 	size_t used = 0;
 	va_list values;
 	if (reader->line > 0) {
-		used = (size_t)snprintf(wrong, size, "line %u: ", reader->line);
+		used = (size_t)snprintf(problem, size, "line %u: ", reader->line);
 	}
 	va_start(values, format);
 	/* NOLINTNEXTLINE(*valist.Uninitialized): clang-tidy 14 misses the va_start(). */
-	vsnprintf(wrong + used, size - used, format, values);
+	vsnprintf(problem + used, size - used, format, values);
 	va_end(values);
-	return wrong;
+	return problem;
 }
 
 /* Detects "redis://a,b" and "redis://a|b", where one of two nodes would be omitted. A password may
  * contain those separators. */
 static bool has_two_hosts(const char *url)
 {
-	const char *place = strstr(url, "://") + 3;
-	const char *host = strrchr(place, '@');
-	host = host != NULL ? host + 1 : place;
+	const char *authority = strstr(url, "://") + 3;
+	const char *host = strrchr(authority, '@');
+	host = host != NULL ? host + 1 : authority;
 	host += strcspn(host, ",|/");
 	return *host == ',' || *host == '|';
 }
@@ -174,10 +173,10 @@ static const char *add_bar(struct reader *reader)
 {
 	const struct rlk_node_list *list = reader->list;
 	if (list->count == 0) {
-		return complain(reader, BOTH_SIDES);
+		return fail(reader, BOTH_SIDES);
 	}
 	if (find_bar(list) < list->count) {
-		return complain(reader, "more than one '|': expected OLD NODES | NEW NODES");
+		return fail(reader, "more than one '|': expected OLD NODES | NEW NODES");
 	}
 	return store(reader, strdup(RLK_NODE_LIST_BAR));
 }
@@ -187,24 +186,24 @@ static const char *refuse_word(struct reader *reader, const char *word)
 	const char *advice = rlk_advice_for_parameter(word);
 	char shown[RLK_SHOWN_MAX];
 	if (advice != NULL) {
-		return complain(reader, "%s", advice);
+		return fail(reader, "%s", advice);
 	}
 	return rlk_hide_password(shown, sizeof shown, word)
-		       ? complain(reader, "'%s' is not a URL: expected redis://HOST:PORT", shown)
-		       : complain(reader, "expected a URL: redis://HOST:PORT");
+		       ? fail(reader, "'%s' is not a URL: expected redis://HOST:PORT", shown)
+		       : fail(reader, "expected a URL: redis://HOST:PORT");
 }
 
 /* Checks only that @url is one whole entry. The client parses it. */
 static const char *check_url(struct reader *reader, const char *url)
 {
 	if (rlk_node_list_ends_in_group(reader->list) && !rlk_starts_url(url)) {
-		return complain(reader, RLK_GROUP_URL_TORN);
+		return fail(reader, RLK_GROUP_URL_TORN);
 	}
 	if (strstr(url, "://") == NULL) {
 		return refuse_word(reader, url);
 	}
 	return rlk_group_scheme(url) == 0 && has_two_hosts(url)
-		       ? complain(reader, "%s", rlk_advice_for_hosts(url))
+		       ? fail(reader, "%s", rlk_advice_for_hosts(url))
 		       : NULL;
 }
 
@@ -212,39 +211,40 @@ static const char *add_url(struct reader *reader, const char *text, size_t lengt
 {
 	struct rlk_node_list *list = reader->list;
 	if (list->count - (find_bar(list) < list->count) == REDLOCK_NODES_MAX) {
-		return complain(reader, "too many nodes: 32 at most");
+		return fail(reader, "too many nodes: 32 at most");
 	}
 	char *url = strndup(text, length);
 	if (url == NULL) {
 		return strerror(ENOMEM);
 	}
 	unescape(url);
-	const char *wrong = check_url(reader, url);
-	if (wrong != NULL) {
+	const char *problem = check_url(reader, url);
+	if (problem != NULL) {
 		rlk_wipe(url, length);
 		free(url);
-		return wrong;
+		return problem;
 	}
-	wrong = store(reader, url);
+	problem = store(reader, url);
 	list->unfinished =
 		text[length + strspn(text + length, " \t")] == ',' && rlk_group_url_is_open(url);
-	return wrong;
+	return problem;
 }
 
 /* ---- Lines ----------------------------------------------------------------------------------- */
 
 /* Returns the text after "@name=", "@name:" or "\"@name\":" in @line, or NULL unless one of these
  * precedes the first URL. */
-static const char *behind_name(const char *line, const char *name)
+static const char *value_after(const char *line, const char *name)
 {
 	const char *urls = strstr(line, "://");
 	const char *at = line;
 	while ((at = strstr(at, name)) != NULL && (urls == NULL || at < urls)) {
 		bool starts = at == line || (!isalnum((unsigned char)at[-1]) && at[-1] != '_');
 		at += strlen(name);
-		const char *sign = at + strspn(at, " \t\"'");
-		if (starts && (*sign == '=' || *sign == ':')) {
-			return sign + 1 + (*sign == ':' ? rlk_block_sign(sign + 1) : 0);
+		const char *delimiter = at + strspn(at, " \t\"'");
+		if (starts && (*delimiter == '=' || *delimiter == ':')) {
+			return delimiter + 1 +
+			       (*delimiter == ':' ? rlk_yaml_indicator(delimiter + 1) : 0);
 		}
 	}
 	return NULL;
@@ -280,7 +280,7 @@ static bool is_fence(const char *line)
 }
 
 /* Returns true for another variable of an environment file, or another member of a JSON object. */
-static bool is_other(const char *line)
+static bool is_other_setting(const char *line)
 {
 	line += strspn(line, " \t{,");
 	line += strncmp(line, "export ", 7) == 0 ? 7 : 0;
@@ -291,18 +291,18 @@ static bool is_other(const char *line)
 /* Add the URLs up to the end of the line, a comment, or the next member of a JSON object. */
 static const char *add_urls(struct reader *reader, const char *from)
 {
-	const char *wrong = NULL;
+	const char *problem = NULL;
 	struct rlk_node_scan scan = {.at = from};
 	size_t length;
 
-	while (wrong == NULL && (length = rlk_node_scan_next(&scan)) > 0) {
+	while (problem == NULL && (length = rlk_node_scan_next(&scan)) > 0) {
 		if (is_member(scan.at) && is_closed(from, scan.at)) {
 			break;
 		}
-		wrong = *scan.at == '|' ? add_bar(reader) : add_url(reader, scan.at, length);
+		problem = *scan.at == '|' ? add_bar(reader) : add_url(reader, scan.at, length);
 		scan.at += length;
 	}
-	return wrong;
+	return problem;
 }
 
 static const char *add_line(struct reader *reader, const char *line)
@@ -310,17 +310,17 @@ static const char *add_line(struct reader *reader, const char *line)
 	if (is_fence(line)) {
 		return NULL;
 	}
-	const char *at = behind_name(line, "REDLOCK_NODES");
-	at = at != NULL ? at : behind_name(line, "nodes");
+	const char *at = value_after(line, "REDLOCK_NODES");
+	at = at != NULL ? at : value_after(line, "nodes");
 	if (at != NULL) {
-		if (reader->named || reader->list->count > reader->count_first) {
-			return complain(reader, "a second list of nodes begins here: keep one");
+		if (reader->named || reader->list->count > reader->initial_count) {
+			return fail(reader, "a second list of nodes begins here: keep one");
 		}
 		reader->named = true;
-	} else if (is_other(line) && reader->list->unfinished) {
-		return complain(reader, RLK_GROUP_URL_TORN);
-	} else if (is_other(line)) {
-		return reader->list->alone ? complain(reader, "expected only URLs") : NULL;
+	} else if (is_other_setting(line) && reader->list->unfinished) {
+		return fail(reader, RLK_GROUP_URL_TORN);
+	} else if (is_other_setting(line)) {
+		return reader->list->strict ? fail(reader, "expected only URLs") : NULL;
 	}
 	return add_urls(reader, at != NULL ? at : line);
 }
@@ -329,28 +329,28 @@ static const char *add_line(struct reader *reader, const char *line)
 static const char *add_text(struct rlk_node_list *list, const char *bytes, size_t length,
 			    unsigned line)
 {
-	struct reader reader = {.list = list, .line = line, .count_first = list->count};
-	const char *wrong = NULL;
+	struct reader reader = {.list = list, .line = line, .initial_count = list->count};
+	const char *problem = NULL;
 	char *text = rlk_file_normalize(bytes, length);
 	char *next = text;
 	if (text == NULL) {
 		return "not a text file: save it as plain text";
 	}
 	size_t size = strlen(text);
-	while (wrong == NULL && next != NULL) {
+	while (problem == NULL && next != NULL) {
 		char *at = next;
 		next = strchr(at, '\n');
 		if (next != NULL) {
 			*next++ = '\0';
 		}
 		if (at[strspn(at, " \t")] != '#') {
-			wrong = add_line(&reader, at);
+			problem = add_line(&reader, at);
 		}
 		reader.line += line > 0;
 	}
 	rlk_wipe(text, size);
 	free(text);
-	return wrong;
+	return problem;
 }
 
 /* ---- Lists ----------------------------------------------------------------------------------- */
@@ -376,7 +376,7 @@ const char *rlk_node_list_end(struct rlk_node_list *list)
 		return NULL;
 	}
 	reader.line = list->lines[list->count - 1];
-	return complain(&reader, list->unfinished ? RLK_GROUP_URL_TORN : BOTH_SIDES);
+	return fail(&reader, list->unfinished ? RLK_GROUP_URL_TORN : BOTH_SIDES);
 }
 
 /* Returns the index of node @number, which counts from 1, or list->count if there is no such
@@ -430,7 +430,7 @@ void rlk_node_list_clear(struct rlk_node_list *list)
 static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssize_t length)
 {
 	size_t before = list->count;
-	const char *wrong;
+	const char *problem;
 
 	if (length < 0) {
 		return errno == EACCES ? "Permission denied: make it readable by the user that "
@@ -440,11 +440,11 @@ static const char *add_bytes(struct rlk_node_list *list, const char *bytes, ssiz
 	if (length > FILE_MAX_BYTES) {
 		return "too long for a list of nodes: the limit is 1 MB";
 	}
-	wrong = add_text(list, bytes, (size_t)length, 1);
-	if (wrong == NULL && list->count == before) {
+	problem = add_text(list, bytes, (size_t)length, 1);
+	if (problem == NULL && list->count == before) {
 		return "no node in this file";
 	}
-	return wrong == NULL ? rlk_node_list_end(list) : wrong;
+	return problem == NULL ? rlk_node_list_end(list) : problem;
 }
 
 const char *rlk_node_list_read(struct rlk_node_list *list, const char *path)
@@ -452,7 +452,7 @@ const char *rlk_node_list_read(struct rlk_node_list *list, const char *path)
 	int file = open(path, O_RDONLY | O_CLOEXEC);
 	char *bytes = file < 0 ? NULL : malloc(FILE_MAX_BYTES + 1);
 	ssize_t length = bytes == NULL ? -1 : rlk_file_read(file, bytes, FILE_MAX_BYTES + 1);
-	const char *wrong = add_bytes(list, bytes, length);
+	const char *problem = add_bytes(list, bytes, length);
 
 	list->source = path;
 	if (file >= 0) {
@@ -462,5 +462,5 @@ const char *rlk_node_list_read(struct rlk_node_list *list, const char *path)
 		rlk_wipe(bytes, (size_t)length);
 	}
 	free(bytes);
-	return wrong;
+	return problem;
 }

@@ -14,9 +14,9 @@ struct rlk_node_list {
 	unsigned lines[REDLOCK_NODES_MAX + 1]; /* The line of each URL in its file, or 0. */
 	size_t count;
 	const char *source; /* The file or variable that the list comes from, or NULL. */
-	bool alone;	    /* Unrelated lines are errors, instead of being skipped. */
+	bool strict;	    /* Unrelated lines are errors, instead of being skipped. */
 	bool unfinished;    /* The last URL is a group's, and a comma after it may continue it. */
-	char wrong[256];    /* A buffer for formatted error messages. */
+	char problem[256];  /* A buffer for formatted error messages. */
 };
 
 /* Add the URLs in @text, which are separated by commas, spaces or newlines, and may be quoted. The
@@ -70,7 +70,7 @@ bool rlk_starts_url(const char *text);
 
 /* In YAML, a "|" after "name:" means that the value begins on the next line. Returns the number of
  * bytes to skip if @value is such an indicator, and otherwise 0. */
-size_t rlk_block_sign(const char *value);
+size_t rlk_yaml_indicator(const char *value);
 
 /* Returns the length in bytes of the whitespace character at @at, or 0. This includes the Unicode
  * spaces and invisible characters that come with text copied from a document. */

@@ -7,7 +7,7 @@
 #include "group_url.h"
 
 /* The characters that can separate URLs, besides whitespace and quotes. */
-#define BETWEEN ",;\\()[]{}"
+#define SEPARATORS ",;\\()[]{}"
 
 /* ---- Characters ------------------------------------------------------------------------------ */
 
@@ -54,11 +54,11 @@ bool rlk_starts_url(const char *text)
 	       (strncmp(text + scheme, "://", 3) == 0 || strncmp(text + scheme, ":\\/\\/", 5) == 0);
 }
 
-static const char *skip_between(struct rlk_node_scan *scan, const char *at)
+static const char *skip_separators(struct rlk_node_scan *scan, const char *at)
 {
 	for (;;) {
 		size_t length = rlk_blank_at(at);
-		if (length == 0 && *at != '\0' && strchr(BETWEEN, *at) != NULL) {
+		if (length == 0 && *at != '\0' && strchr(SEPARATORS, *at) != NULL) {
 			length = 1;
 		}
 		if (length == 0 && (length = rlk_quote_at(at)) == 1) {
@@ -75,9 +75,9 @@ static const char *skip_between(struct rlk_node_scan *scan, const char *at)
 static bool is_before_url(const char *at)
 {
 	struct rlk_node_scan ignored = {0};
-	at = skip_between(&ignored, at);
+	at = skip_separators(&ignored, at);
 	while (*at == '|') {
-		at = skip_between(&ignored, at + 1);
+		at = skip_separators(&ignored, at + 1);
 	}
 	return rlk_starts_url(at);
 }
@@ -90,13 +90,13 @@ static bool ends_url(const char *text)
 	if (strchr(",;|\\", *text) == NULL) {
 		return false;
 	}
-	const char *rest = text + strspn(text, BETWEEN "|");
+	const char *rest = text + strspn(text, SEPARATORS "|");
 	return *rest == '\0' || rlk_blank_at(rest) > 0 || is_before_url(rest);
 }
 
 /* Returns true if @text ends in an unmatched closing bracket, as the URL in "[redis://a]" does, but
  * "//[::1]" does not. */
-static bool ends_in_half(const char *text, size_t length)
+static bool ends_in_stray_bracket(const char *text, size_t length)
 {
 	static const char pairs[][2] = {{'(', ')'}, {'[', ']'}, {'{', '}'}};
 	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
@@ -120,7 +120,7 @@ static size_t trim_end(const char *text, size_t length)
 		for (size_t i = 1; i <= 3 && i <= length && size == 0; i++) {
 			size = rlk_quote_at(text + length - i) == i ? i : 0;
 		}
-		if (size == 0 && length > 0 && ends_in_half(text, length)) {
+		if (size == 0 && length > 0 && ends_in_stray_bracket(text, length)) {
 			size = 1;
 		}
 		if (size == 0) {
@@ -142,7 +142,7 @@ static size_t url_length(const struct rlk_node_scan *scan, const char *text)
 
 /* Returns true for a list marker, as in "- redis://a" or "1. redis://b", and for a rule such as
  * "-----". */
-static bool is_ornament(const char *text, size_t length)
+static bool is_list_marker(const char *text, size_t length)
 {
 	size_t digits = strspn(text, "0123456789");
 	return strspn(text, "-*=+_~.") >= length || (digits + 1 == length && text[digits] == '.') ||
@@ -152,19 +152,19 @@ static bool is_ornament(const char *text, size_t length)
 size_t rlk_node_scan_next(struct rlk_node_scan *scan)
 {
 	for (;;) {
-		scan->at = skip_between(scan, scan->at);
+		scan->at = skip_separators(scan, scan->at);
 		if (*scan->at == '|') {
 			return 1;
 		}
 		size_t length = *scan->at == '#' ? 0 : url_length(scan, scan->at);
-		if (length == 0 || !is_ornament(scan->at, length)) {
+		if (length == 0 || !is_list_marker(scan->at, length)) {
 			return length;
 		}
 		scan->at += length;
 	}
 }
 
-size_t rlk_block_sign(const char *value)
+size_t rlk_yaml_indicator(const char *value)
 {
 	const char *at = value;
 	while (rlk_blank_at(at) > 0) {
@@ -175,9 +175,9 @@ size_t rlk_block_sign(const char *value)
 	}
 	at++;
 	at += strspn(at, "+-123456789");
-	const char *behind = at;
-	while (rlk_blank_at(behind) > 0) {
-		behind += rlk_blank_at(behind);
+	const char *after = at;
+	while (rlk_blank_at(after) > 0) {
+		after += rlk_blank_at(after);
 	}
-	return *behind == '\0' || *behind == '#' ? (size_t)(at - value) : 0;
+	return *after == '\0' || *after == '#' ? (size_t)(at - value) : 0;
 }

@@ -111,7 +111,7 @@ static const char *parse_flag(const char *text, int (*compare)(const char *, con
 static const char *parse_value(const struct rlk_option *option, const char *text, uint32_t max_ms,
 			       int (*compare)(const char *, const char *), uint64_t *value)
 {
-	const char *wrong;
+	const char *problem;
 	int i;
 
 	if (option->words[0] != NULL) {
@@ -125,8 +125,8 @@ static const char *parse_value(const struct rlk_option *option, const char *text
 	if (option->kind == RLK_KIND_NUMBER) {
 		return rlk_whole_number(text, UINT32_MAX, value);
 	}
-	wrong = rlk_duration(text, max_ms, value);
-	return wrong == NULL && *value == 0 ? "must be more than 0" : wrong;
+	problem = rlk_duration(text, max_ms, value);
+	return problem == NULL && *value == 0 ? "must be more than 0" : problem;
 }
 
 const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *options,
@@ -135,20 +135,20 @@ const char *rlk_option_parse(enum rlk_option_id id, struct redlock_options *opti
 {
 	const struct rlk_option *option = &rlk_option_table[id];
 	char *to = (char *)options + option->offset;
-	const char *wrong;
+	const char *problem;
 	uint64_t value = 0;
 
 	if (is_text(option)) {
 		memcpy(to, &text, sizeof text);
 		return NULL;
 	}
-	wrong = parse_value(option, text, max_ms, compare, &value);
-	if (wrong == NULL && option->kind == RLK_KIND_FLAG) {
+	problem = parse_value(option, text, max_ms, compare, &value);
+	if (problem == NULL && option->kind == RLK_KIND_FLAG) {
 		*(bool *)to = value != 0;
-	} else if (wrong == NULL) {
+	} else if (problem == NULL) {
 		memcpy(to, &(uint32_t){(uint32_t)value}, sizeof(uint32_t));
 	}
-	return wrong;
+	return problem;
 }
 
 bool rlk_option_check(enum rlk_option_id id, const struct redlock_options *options, char *reason,

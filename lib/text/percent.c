@@ -11,11 +11,11 @@ static bool is_plain(char c, const char *plain)
 	       (c != '\0' && strchr(plain, c) != NULL);
 }
 
-char *rlk_percent_write(char *at, const char *text, size_t most, const char *plain)
+char *rlk_percent_write(char *at, const char *text, size_t max_len, const char *plain)
 {
 	size_t i;
 
-	for (i = 0; text[i] != '\0' && i < most; i++) {
+	for (i = 0; text[i] != '\0' && i < max_len; i++) {
 		if (is_plain(text[i], plain)) {
 			*at++ = text[i];
 		} else {
