@@ -61,7 +61,7 @@ class Turn(NamedTuple):
 def at_a_fixed_rate(turn: Turn) -> Figures:
     moments = {"begin": turn.begin}
     if turn.kind != REDSYNC:
-        # Only acquires that may wait are paced, so tries would hide a backlog.
+        # Only acquires that may wait are throttled, so tries would hide a backlog.
         return turn.play_library("patient", moments, {"rate": RATE, "in_flight": IN_FLIGHT})
     words = f"-rate={REDSYNC_RATE}", f"-measured={turn.seconds}s"
     figures: Figures = play_peer(REDSYNC, turn.urls, moments, *words)["figures"]

@@ -11,8 +11,8 @@
  * NEW=m         the machine also has this list of nodes, as bits; the winner has either list
  *
  * Each of these breaks a rule:
- * ONE_RIVAL     only the nodes of one owner are suspect
- * NO_REFUSAL    a refusal makes no node suspect
+ * ONE_RIVAL     only the nodes of one owner are doubtful
+ * NO_REFUSAL    a refusal makes no node doubtful
  * SILENCE       a node that cannot be read is cleared
  * AMNESIA       so is a node that has restarted empty
  * SAME_SERVER   so is a guarded node whose connection has broken
@@ -48,7 +48,7 @@ byte left;
 bool won;
 
 /* The machine. */
-byte suspects, reconnected, age;
+byte doubtful, reconnected, age;
 mtype rival;
 bool started, final;
 
@@ -81,7 +81,7 @@ end:	do
 	:: d_step { !won && (AGREES(keys & ~young, guarded, OLD) ||
 			     AGREES(keys & ~young, guarded, NEW)) -> won = true; left = HOLD }
 	:: d_step { OPEN -> left = (left > 0 -> left - 1 : 0);
-		age = (suspects && age < LIMIT -> age + 1 : age);
+		age = (doubtful && age < LIMIT -> age + 1 : age);
 		look_age = (at && look_age < LIMIT -> look_age + 1 : look_age) }
 	od
 }
@@ -104,7 +104,7 @@ inline update_doubt()
 	of_attempt = (RULES_OUT(read & ~of_attempt) -> 0 : of_attempt);
 	cleared = (RULES_OUT(read) -> ALL : read & ~(read_early & reconnected));
 #if defined(ONE_RIVAL)
-	of_winner = (of_attempt && !(suspects & of_winner) -> 0 : of_winner);
+	of_winner = (of_attempt && !(doubtful & of_winner) -> 0 : of_winner);
 #elif defined(NO_REFUSAL)
 	refusers = 0;
 #elif defined(SILENCE)
@@ -117,9 +117,9 @@ inline update_doubt()
 	cleared = (EITHER(read) -> ALL : cleared);
 #endif
 #ifndef MARKER
-	suspects = (suspects | refusers) & ~cleared | of_winner | of_attempt;
+	doubtful = (doubtful | refusers) & ~cleared | of_winner | of_attempt;
 #endif
-	age = (suspects -> age : 0)
+	age = (doubtful -> age : 0)
 }
 
 active proctype machine()
@@ -130,7 +130,7 @@ end:	do
 	/* The look that follows a refusal begins within the same tick. */
 	:: atomic { at == 0 && OPEN -> at = 1; started = true; in_lease = left > 0;
 		if
-		:: !suspects -> refusers = keys & -keys; met = keys != 0
+		:: !doubtful -> refusers = keys & -keys; met = keys != 0
 		:: skip
 		fi }
 	:: d_step { OPEN && at & ALL -> at = at << 1 }
@@ -145,14 +145,14 @@ end:	do
 	:: d_step { at > ALL ->
 		bound = bound || in_lease && (met || of_winner) && left >= LIMIT;
 #ifndef NO_LIMIT
-		final = final || suspects && age >= LIMIT;
+		final = final || doubtful && age >= LIMIT;
 #endif
-		age = (suspects -> age : look_age);
+		age = (doubtful -> age : look_age);
 		follow_rival();
 		update_doubt();
-		assert(!bound || suspects || final);
+		assert(!bound || doubtful || final);
 #ifdef REACH
-		assert(!doubted || suspects || final); doubted = suspects != 0;
+		assert(!doubted || doubtful || final); doubted = doubtful != 0;
 #endif
 		at = 0; look_age = 0; refusers = 0; read = 0; read_early = 0;
 		of_winner = 0; of_attempt = 0; in_lease = false; met = false;

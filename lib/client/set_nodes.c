@@ -144,7 +144,7 @@ void rlk_set_nodes_advise(const struct redlock_client *client, struct redlock_er
 
 bool rlk_set_nodes_check(struct redlock_client *client)
 {
-	bool ended = rlk_changes_look(&client->cluster, rlk_client_refusal(client));
+	bool ended = rlk_node_change_poll(&client->cluster, rlk_client_refusal(client));
 
 	if (client->cluster.changes != NULL) {
 		warn_if_stuck(client,

@@ -223,7 +223,7 @@ static void take_effect(struct rlk_cluster *cluster, const struct rlk_lists *lis
 	ask_again(cluster, now_us);
 }
 
-bool rlk_changes_look(struct rlk_cluster *cluster, int refusal)
+bool rlk_node_change_poll(struct rlk_cluster *cluster, int refusal)
 {
 	struct rlk_node_change *change = cluster->changes, *next;
 	bool ended = false;

@@ -26,7 +26,7 @@ struct rlk_node_change {
 	struct rlk_node_change *next;
 	struct rlk_lists lists;
 	bool replaced; /* A later change has taken its place. */
-	/* Called once, by rlk_changes_look(). @status is 0 if the lists are now in effect,
+	/* Called once, by rlk_node_change_poll(). @status is 0 if the lists are now in effect,
 	 * REDLOCK_ECANCELED if the change was replaced, or the error with which the client has
 	 * stopped. */
 	void (*over)(struct rlk_cluster *cluster, struct rlk_node_change *change, int status);
@@ -53,6 +53,6 @@ enum rlk_obstacle rlk_node_change_obstacle(const struct rlk_cluster *cluster,
 /* Call in each turn of the loop while cluster->changes is not NULL. Applies the pending change if
  * it has no obstacle. A nonzero @refusal fails all changes with that status. Returns true if any
  * change has completed or failed. */
-bool rlk_changes_look(struct rlk_cluster *cluster, int refusal);
+bool rlk_node_change_poll(struct rlk_cluster *cluster, int refusal);
 
 #endif

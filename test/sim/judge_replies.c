@@ -59,7 +59,7 @@ void sim_replies_told(const struct sim_lock *lock, enum rlk_event news, int stat
 	uint64_t watched_us =
 		lock->replies.key_us != 0 ? sim_client_now(lock->client) - lock->replies.key_us : 0;
 
-	sim_fail_if(lock->taken != NULL && status == REDLOCK_EHELD &&
+	sim_fail_if(lock->unless_held != NULL && status == REDLOCK_EHELD &&
 			    watched_us / 1000 < sim->config.node_timeout_ms,
 		    "client %u skips %s without a confirmed holder", lock->client->index,
 		    lock->resource);
@@ -206,7 +206,7 @@ static void note_unless_held(struct sim_lock *lock, const struct sim_conn *conn,
 			     const struct sim_message *message)
 {
 	const struct rlk_request *request = message->request;
-	const struct rlk_unless_held_look *look = lock->taken->look;
+	const struct rlk_unless_held_look *look = lock->unless_held->look;
 
 	if (look != NULL && request->asker == &look->survey.asker) {
 		note_look(lock, conn, message);
@@ -247,7 +247,7 @@ void sim_replies_answered(const struct sim_conn *conn, const struct sim_message 
 		note_read(conn, name, message);
 	}
 	for (lock = conn->client->locks; lock != NULL; lock = lock->next_live) {
-		if (lock->taken != NULL && rlk_lock_wants(lock->core)) {
+		if (lock->unless_held != NULL && rlk_lock_wants(lock->core)) {
 			note_unless_held(lock, conn, message);
 		}
 	}

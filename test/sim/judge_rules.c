@@ -30,7 +30,7 @@ static uint64_t slack_us(const struct sim_lock *lock)
 void sim_rules_asked(struct sim_lock *lock, uint64_t wait_ms)
 {
 	/* Law of the API: unless_held may take this long to confirm a refusal. */
-	if (wait_ms == 0 && lock->taken != NULL) {
+	if (wait_ms == 0 && lock->unless_held != NULL) {
 		wait_ms = 4 * (uint64_t)sim->config.node_timeout_ms;
 	}
 	lock->rules.told_by_us =

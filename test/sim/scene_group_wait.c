@@ -240,7 +240,7 @@ TEST(an_unconfirmed_master_does_not_show_that_a_rival_is_gone)
 	lock = scene_lock(alice);
 	sim_unless_held(lock);
 	ck_assert_int_eq(sim_acquire(lock, REDLOCK_WAIT_FOREVER), 0);
-	scene_until(lock->taken->rival.key.held);
+	scene_until(lock->unless_held->rival.key.held);
 	sim_client_pause(alice);
 	ck_assert_int_eq(sim_released(rival), REDLOCK_OK);
 	for (unsigned looks = 0; looks < 3; looks++) {

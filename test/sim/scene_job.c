@@ -206,7 +206,7 @@ TEST(a_new_owner_does_not_shorten_a_doubt_that_may_have_been_about_its_lease)
 	}
 	sim_run(3 * S);
 	scene_resume();
-	scene_until(lock->taken->rival.key.owner_len == strlen("the winner"));
+	scene_until(lock->unless_held->rival.key.owner_len == strlen("the winner"));
 	for (unsigned node = 0; node < 3; node++) {
 		sim_plant(node, JOB, "the winner", 1);
 	}

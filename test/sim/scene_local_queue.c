@@ -257,7 +257,7 @@ TEST(a_lock_that_does_not_wait_is_behind_no_other)
 	ck_assert_int_eq(crowd[2]->core->state, RLK_ACQUIRING);
 	ck_assert_int_eq(sim_extend(crowd[4]), 0);
 	ck_assert_int_eq(crowd[4]->core->state, RLK_EXTENDING);
-	ck_assert(crowd[1]->core->acquiring.awaits_admission);
+	ck_assert(crowd[1]->core->acquiring.throttled);
 	sim_run(20 * MS);
 	ck_assert(sim_held(crowd[0]) && sim_held(crowd[1]) && sim_held(crowd[2]));
 }

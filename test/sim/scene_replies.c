@@ -41,7 +41,7 @@ TEST(a_queued_wait_that_is_shorter_than_a_round_trip_reports_no_outage)
 	ck_assert_int_eq(sim_acquired(scene_lock(alice), 1), REDLOCK_ETIMEDOUT);
 }
 
-TEST(a_lock_that_awaits_admission_while_all_nodes_hang_reports_the_outage)
+TEST(a_lock_that_is_throttled_while_all_nodes_hang_reports_the_outage)
 {
 	scene_new(3);
 	sim->config.pace = 1;

@@ -137,7 +137,7 @@ void sim_move_look(struct sim_client *client)
 	if (client->changes.begun == 0) {
 		return;
 	}
-	rlk_changes_look(&client->cluster, client->closing ? REDLOCK_ECLOSED : 0);
+	rlk_node_change_poll(&client->cluster, client->closing ? REDLOCK_ECLOSED : 0);
 	client->moves = client->cluster.changes != NULL;
 	sim_judge_change_turn(client);
 }

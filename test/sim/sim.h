@@ -269,7 +269,7 @@ struct sim_lock {
 	unsigned no;				     /* In the order in which they were made. */
 	char resource[SIM_PARTS_MAX * SIM_NAME_MAX]; /* In words. */
 	struct rlk_lock *core;			     /* NULL: freed and gone. */
-	struct rlk_unless_held *taken;		     /* NULL: without unless_held. */
+	struct rlk_unless_held *unless_held;	     /* NULL without that option. */
 	bool freed;
 	unsigned pending[RLK_EVENT_KINDS];  /* Operations that must still tell. */
 	uint64_t asked_us[RLK_EVENT_KINDS]; /* When the last of them began, in the world's time. */

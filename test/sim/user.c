@@ -28,8 +28,8 @@ static void tell(struct rlk_lock *core, enum rlk_event news, int status)
 	if (status == 0) {
 		rlk_lock_told(core, news, status);
 	}
-	if (news == RLK_ACQUIRED && lock->taken != NULL) {
-		rlk_unless_held_end(lock->taken);
+	if (news == RLK_ACQUIRED && lock->unless_held != NULL) {
+		rlk_unless_held_end(lock->unless_held);
 	}
 	lock->told[news]++;
 	lock->status[news] = status;
@@ -47,9 +47,9 @@ static void gone(struct rlk_lock *core)
 
 	sim_fail_if(!lock->freed, "a lock is gone that nobody has freed");
 	sim_judge(lock->client); /* Its lease has ended, or now. */
-	if (lock->taken != NULL) {
-		rlk_name_drop(core->cluster, lock->taken->key);
-		free(lock->taken);
+	if (lock->unless_held != NULL) {
+		rlk_name_drop(core->cluster, lock->unless_held->key);
+		free(lock->unless_held);
 	}
 	lock->core = NULL;
 	free(body);
@@ -154,8 +154,8 @@ struct sim_lock *sim_lock_new_all(struct sim_client *client, const char *const *
 
 void sim_unless_held(struct sim_lock *lock)
 {
-	lock->taken = sim_alloc(sizeof *lock->taken);
-	rlk_unless_held_init(lock->taken, lock->core, rlk_name_hold(lock->core->name));
+	lock->unless_held = sim_alloc(sizeof *lock->unless_held);
+	rlk_unless_held_init(lock->unless_held, lock->core, rlk_name_hold(lock->core->name));
 }
 
 static void say(const struct sim_lock *lock, const char *what)
@@ -195,8 +195,8 @@ int sim_acquire(struct sim_lock *lock, uint64_t wait_ms)
 		sim_rules_use_token(lock);
 	}
 	status = rlk_lock_acquire(lock->core, wait_ms);
-	if (status == 0 && lock->taken != NULL) {
-		rlk_unless_held_begin(lock->taken);
+	if (status == 0 && lock->unless_held != NULL) {
+		rlk_unless_held_begin(lock->unless_held);
 	}
 	expect(lock, RLK_ACQUIRED, status);
 	if (status == 0) {
