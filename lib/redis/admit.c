@@ -1,17 +1,17 @@
-/* admit.c - nodes that were never used for locks may vote at once: an administrator vouches for
- * them.
+/* admit.c - lets nodes that were never used for locks vote immediately, because an administrator
+ * vouches for them.
  *
- *   look at the incarnation        does the node vote already, or was it restarted?
- *   look for locks among the keys  a thousand at a time, so that the server goes on serving
- *   wait for the other nodes       until each of them has been looked at, and looks new
- *   write an old incarnation
+ *   1. Check the incarnation, in case the node already votes or was restarted.
+ *   2. Scan the keys for locks, a thousand at a time, so that the server stays responsive.
+ *   3. Wait until all other nodes have passed the same checks.
+ *   4. Write a backdated incarnation.
  *
  * With REDLOCK_GUARD_NEW these steps replace the enrol script. Nothing is written before all nodes
  * of the list look new: the nodes of a lock are set up together, so an empty node beside others
  * that are in use has lost its data, locks included. The value that is written is what the enrol
  * script would have written two days ago, so every client of these nodes understands it.
  *
- * If a node does not look new, this client does not count its votes, and says why. */
+ * If a node does not look new, this client does not count its votes, and reports the reason. */
 #include "admit.h"
 
 #include <inttypes.h>
@@ -27,11 +27,11 @@
 #include "server_error.h"
 #include "server_info.h"
 
-/* The name of the key, before the key format is applied. What surrounds it in the key also
- * surrounds the name of every lock. */
+/* The name of the incarnation key, before the key format is applied. The full key has the same
+ * prefix and suffix as the key of every lock. */
 #define INCARNATION "redlock:incarnation"
 
-static void look(struct rlk_link *link, const char *cursor);
+static void scan_for_locks(struct rlk_link *link, const char *cursor);
 
 static void decide(struct rlk_links *all);
 
@@ -44,9 +44,10 @@ static void refuse(struct rlk_link *link)
 	decide(link->all);
 }
 
-/* Report the server's refusal, with the missing right. Before Redis 7.2 a server does not name the
- * right: then it is one of @rights. */
-static void refused(struct rlk_link *link, const redisReply *reply, const char *rights)
+/* Reports the server's error, with the missing permission. Before Redis 7.2, a server does not name
+ * the permission, so the message lists the candidates in @permissions. */
+static void refuse_for_error(struct rlk_link *link, const redisReply *reply,
+			     const char *permissions)
 {
 	struct rlk_node_error why;
 	char named[RLK_RIGHTS_MAX];
@@ -55,8 +56,8 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 	rlk_rights_missing(named, reply->str, RLK_SCRIPTS);
 	if (named[0] == '\0' && rlk_reply_denied(reply->str) == RLK_DENIED_COMMAND) {
 		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_NOPERM,
-				   RLK_PHRASE_LACKS "%s: %.*s", rights, (int)(sizeof why.text - 64),
-				   why.text);
+				   RLK_PHRASE_LACKS "%s: %.*s", permissions,
+				   (int)(sizeof why.text - 64), why.text);
 	} else {
 		link->login.excluded = why;
 	}
@@ -65,10 +66,10 @@ static void refused(struct rlk_link *link, const redisReply *reply, const char *
 
 /* ---- The incarnation ------------------------------------------------------------------------- */
 
-static void on_judged(redisAsyncContext *ac, void *r, void *data);
+static void on_verdict(redisAsyncContext *ac, void *r, void *data);
 
-/* @writes: date born back if the node looks new. */
-static void judge(struct rlk_link *link, bool writes)
+/* Runs admit.lua. If @writes is set and the node looks new, the script backdates born. */
+static void run_admit_script(struct rlk_link *link, bool writes)
 {
 	const struct rlk_config *config = &link->all->cluster->config;
 	char life[24], age[24] = "";
@@ -78,11 +79,11 @@ static void judge(struct rlk_link *link, bool writes)
 	}
 	snprintf(life, sizeof life, "%" PRIu64,
 		 rlk_key_life_us(config->max_ttl_ms, config->drift_ppm));
-	rlk_restart_guard_run_script(link, on_judged, rlk_scripts[RLK_SCRIPT_ADMIT].text,
+	rlk_restart_guard_run_script(link, on_verdict, rlk_scripts[RLK_SCRIPT_ADMIT].text,
 				     (const char *[]){life, age}, 2);
 }
 
-static bool says(const redisReply *reply, const char *word)
+static bool has_verdict(const redisReply *reply, const char *word)
 {
 	return reply->type == REDIS_REPLY_ARRAY && reply->elements > 0 &&
 	       reply->element[0]->type == REDIS_REPLY_STRING &&
@@ -93,13 +94,14 @@ static void finish_admitted(struct rlk_link *link, const redisReply *reply)
 {
 	link->login.admitted = true;
 	if (link->url.group == RLK_URL_CLUSTER) {
-		rlk_restart_guard_by_script(link); /* It also compares the numbers of voters. */
+		/* enrol.lua also lets clients compare their numbers of voters. */
+		rlk_restart_guard_by_script(link);
 	} else {
 		rlk_restart_guard_on_reply(link, reply);
 	}
 }
 
-static void on_judged(redisAsyncContext *ac, void *r, void *data)
+static void on_verdict(redisAsyncContext *ac, void *r, void *data)
 {
 	const redisReply *reply = r;
 	struct rlk_link *link = rlk_link_answered(ac, reply);
@@ -109,10 +111,10 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR) {
-		refused(link, reply, "+time, +get or +set");
-	} else if (says(reply, "new")) {
-		look(link, "0");
-	} else if (says(reply, "used")) {
+		refuse_for_error(link, reply, "+time, +get or +set");
+	} else if (has_verdict(reply, "new")) {
+		scan_for_locks(link, "0");
+	} else if (has_verdict(reply, "used")) {
 		rlk_node_error_set(
 			&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
 			"%s, and may have forgotten locks: it will vote once they have expired",
@@ -120,7 +122,7 @@ static void on_judged(redisAsyncContext *ac, void *r, void *data)
 				? "has a new or restarted master"
 				: "was restarted since it was first used");
 		refuse(link);
-	} else if (says(reply, "votes")) {
+	} else if (has_verdict(reply, "votes")) {
 		link->login.not_new = true;
 		rlk_restart_guard_by_script(link);
 		decide(link->all);
@@ -153,7 +155,7 @@ static void decide(struct rlk_links *all)
 		}
 		link->login.looks_new = false;
 		if (used == NULL) {
-			judge(link, true);
+			run_admit_script(link, true);
 			continue;
 		}
 		rlk_node_error_set(&link->login.excluded, REDLOCK_NODE_ERROR_OTHER,
@@ -164,7 +166,7 @@ static void decide(struct rlk_links *all)
 	}
 }
 
-/* ---- Locks among the keys -------------------------------------------------------------------- */
+/* ---- Scanning for locks ---------------------------------------------------------------------- */
 
 static void found_lock(struct rlk_link *link, const redisReply *key)
 {
@@ -177,7 +179,7 @@ static void found_lock(struct rlk_link *link, const redisReply *key)
 	refuse(link);
 }
 
-static void on_looked(redisAsyncContext *ac, void *r, void *data)
+static void on_scanned(redisAsyncContext *ac, void *r, void *data)
 {
 	const redisReply *reply = r;
 	struct rlk_link *link = rlk_link_answered(ac, reply);
@@ -187,7 +189,7 @@ static void on_looked(redisAsyncContext *ac, void *r, void *data)
 		return;
 	}
 	if (reply->type == REDIS_REPLY_ERROR) {
-		refused(link, reply, "+scan, +strlen or +get");
+		refuse_for_error(link, reply, "+scan, +strlen or +get");
 	} else if (reply->type != REDIS_REPLY_ARRAY || reply->elements == 0 ||
 		   reply->element[0]->type != REDIS_REPLY_STRING) {
 		rlk_link_unexpected(link, "EVAL");
@@ -197,11 +199,11 @@ static void on_looked(redisAsyncContext *ac, void *r, void *data)
 		link->login.looks_new = true;
 		decide(link->all);
 	} else {
-		look(link, reply->element[0]->str);
+		scan_for_locks(link, reply->element[0]->str);
 	}
 }
 
-static void look(struct rlk_link *link, const char *cursor)
+static void scan_for_locks(struct rlk_link *link, const char *cursor)
 {
 	struct rlk_cluster *cluster = link->all->cluster;
 	size_t before = rlk_key_format_prefix_len(link->all->others.key_format) +
@@ -211,10 +213,10 @@ static void look(struct rlk_link *link, const char *cursor)
 	const char *argv[] = {"EVAL", find_locks, "0", cursor, key, name + strlen(INCARNATION)};
 	size_t lens[] = {4, strlen(find_locks), 1, strlen(cursor), before, strlen(argv[5])};
 
-	/* After each answer the node has the whole connect timeout again. */
+	/* Each batch gets the full connect timeout. */
 	rlk_timer_set(&cluster->timers, &link->connecting.patience,
 		      rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms)));
-	rlk_link_ask(link, on_looked, 6, argv, lens);
+	rlk_link_ask(link, on_scanned, 6, argv, lens);
 }
 
 void rlk_admit(struct rlk_link *link)
@@ -231,6 +233,6 @@ void rlk_admit(struct rlk_link *link)
 				   unseen);
 		refuse(link);
 	} else {
-		judge(link, false);
+		run_admit_script(link, false);
 	}
 }

@@ -6,9 +6,9 @@
 
 struct rlk_link;
 
-/* Have the node vote at once if all nodes of the list look new. */
+/* Admits the node, so that it votes immediately, if all nodes of the list look new. */
 void rlk_admit(struct rlk_link *link);
-/* Does this node look new, and wait for other nodes of the list? */
+/* Returns true if this node looks new, and is waiting for the other nodes to be checked. */
 bool rlk_admit_waits(const struct rlk_link *link);
 
 #endif

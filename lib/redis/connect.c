@@ -1,18 +1,18 @@
-/* connect.c - from the URL of a node to a connection that begins to log in.
+/* connect.c - connects to the server in a node's URL, and starts the login.
  *
- * A name is resolved first, by one look-up at a time for each node, however long that takes. An
- * attempt to connect waits for the look-up for as long as for a connection; the next attempt waits
- * for the same look-up, or uses what it has found.
+ * A host name is resolved first. Each node has at most one lookup running, however long it takes. A
+ * connection attempt waits for the lookup until the connect timeout. The next attempt waits for the
+ * same lookup, or uses its result.
  *
- * While DNS is out of order, the addresses of the last look-up are used again. Another server may
- * have moved to one of them, so only the very process that was there before is trusted: login.c
- * compares the run_id. That is no less safe than a connection that had never been lost.
+ * While DNS is unavailable, the addresses of the last lookup are reused. Another server may have
+ * moved to one of them, so login.c accepts only the same run_id as before. That is as safe as a
+ * connection that was never lost.
  *
  * hiredis decides when a context is freed:
  *   - A context that fails to connect is freed by hiredis after the connect callback, and one that
  *     is lost after the disconnect callback.
  *   - In all other cases we call redisAsyncFree(), which is forbidden inside those two callbacks.
- *     So a failure is only noted, and a timer that is due at once deals with it.
+ *     So a failure is only recorded there, and handled by a timer that fires immediately.
  *   - The callbacks of a context that we have closed find NULL in ac->data, and do nothing. */
 #include "connect.h"
 
@@ -28,22 +28,22 @@
 #include "login.h"
 #include "phrases.h"
 
-/* If there is a fallback, the first choice gets only this fraction of the connect timeout: DNS if
- * older addresses are known, and an address if there are more. */
-#define PATIENCE_PART 4
-/* How often to look whether a pending route is known. */
+/* The connect timeout is divided by this number if there is a fallback. That applies to DNS if
+ * earlier addresses are known, and to an address if further ones remain. */
+#define SHORT_TIMEOUT_DIVISOR 4
+/* The interval at which a pending route is polled. */
 #define PENDING_US 10000
 
 /* ---- One address ----------------------------------------------------------------------------- */
 
-/* Set the timer to the connect timeout divided by @part. */
-static void set_patience(struct rlk_link *link, unsigned part)
+/* Sets the timer to the connect timeout divided by @divisor. */
+static void set_timeout(struct rlk_link *link, unsigned divisor)
 {
 	struct rlk_cluster *cluster = link->all->cluster;
 
 	rlk_timer_set(
 		&cluster->timers, &link->connecting.patience,
-		rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms) / part));
+		rlk_later(rlk_now(cluster), rlk_us(cluster->config.connect_timeout_ms) / divisor));
 }
 
 static void on_connect(const redisAsyncContext *ac, int status)
@@ -56,9 +56,9 @@ static void on_connect(const redisAsyncContext *ac, int status)
 	if (status != REDIS_OK) {
 		link->ac = NULL; /* hiredis frees it. */
 	} else if (link->connecting.hurried) {
-		/* The address answers: it gets the whole timeout. */
+		/* The address is reachable, so it gets the full timeout. */
 		link->connecting.hurried = false;
-		set_patience(link, 1);
+		set_timeout(link, 1);
 	}
 	link->connecting.connected_us = rlk_now(link->all->cluster);
 	if (!rlk_dial_done(rlk_target_of(link), ac, status, &link->tls, &link->error)) {
@@ -96,8 +96,8 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 	rlk_credentials_drop(&link->credentials);
 }
 
-/* Connect to the next address, which must exist. Many names have an address that leads nowhere,
- * mostly of IPv6. So while others remain, an address gets a short timeout; it gets the whole
+/* Connects to the next address, which must exist. Many names have an unreachable address, usually
+ * an IPv6 one. So while others remain, an address gets only a short timeout. It gets the full
  * timeout in a second pass. */
 static void connect_to_next(struct rlk_link *link)
 {
@@ -106,7 +106,7 @@ static void connect_to_next(struct rlk_link *link)
 
 	link->connecting.address++;
 	link->connecting.hurried = link->connecting.route_hurried ||
-				   (!link->connecting.second_time &&
+				   (!link->connecting.second_pass &&
 				    link->connecting.address < link->connecting.address_count);
 	link->login.greeted = false;
 	ac = rlk_dial(rlk_target_of(link), &use, &link->tls, &link->error);
@@ -120,7 +120,7 @@ static void connect_to_next(struct rlk_link *link)
 	link->key_type = (struct rlk_key_type){0};
 	redisAsyncSetDisconnectCallback(ac, on_disconnect);
 	redisAsyncSetConnectCallback(ac, on_connect);
-	set_patience(link, link->connecting.hurried ? PATIENCE_PART : 1);
+	set_timeout(link, link->connecting.hurried ? SHORT_TIMEOUT_DIVISOR : 1);
 }
 
 /* ---- The addresses of a name ----------------------------------------------------------------- */
@@ -132,8 +132,8 @@ static void connect_to_first(struct rlk_link *link, bool recalled)
 	connect_to_next(link);
 }
 
-/* DNS has not answered: use the addresses of the last look-up, if there was one. */
-static void recall(struct rlk_link *link, const char *why)
+/* After a failed or slow lookup, falls back to the addresses of the previous one, if any. */
+static void use_previous_addresses(struct rlk_link *link, const char *why)
 {
 	if (link->connecting.address_count > 0 && link->node->run_id[0] != '\0') {
 		rlk_trace(link->all->cluster,
@@ -142,7 +142,7 @@ static void recall(struct rlk_link *link, const char *why)
 		connect_to_first(link, true);
 		return;
 	}
-	link->connecting.address = link->connecting.address_count; /* None is to be tried. */
+	link->connecting.address = link->connecting.address_count; /* Try no address. */
 	rlk_node_error_set(&link->error, REDLOCK_NODE_ERROR_RESOLVE,
 			   RLK_PHRASE_RESOLVE " the name: %s", why);
 	rlk_link_fail(link, link->error.code, link->error.text);
@@ -160,14 +160,14 @@ static void use_found(struct rlk_link *link, const struct rlk_found *found)
 	snprintf(why, sizeof why, "%s", found->why);
 	rlk_link_forget_lookup(link);
 	if (why[0] != '\0') {
-		recall(link, why);
+		use_previous_addresses(link, why);
 	} else {
 		connect_to_first(link, false);
 	}
 }
 
-/* An answer that comes too late for one attempt to connect is used by the next one. While the node
- * is up no attempt is due, so the answer is dropped: it would be stale by the next one. */
+/* A result that is too late for one connection attempt is used by the next. However, it is dropped
+ * if the node is up, because it would be stale by the next attempt. */
 static void on_lookups_answered(void *data)
 {
 	struct rlk_links *all = data;
@@ -200,7 +200,7 @@ static void resolve(struct rlk_link *link)
 		failed = rlk_links_look_up(link->all, &link->connecting.lookup, link->url.host);
 	}
 	if (failed != 0) {
-		recall(link, strerror(failed));
+		use_previous_addresses(link, strerror(failed));
 		return;
 	}
 	found = rlk_lookup_found(link->connecting.lookup);
@@ -209,15 +209,15 @@ static void resolve(struct rlk_link *link)
 		return;
 	}
 	link->connecting.resolving = true;
-	set_patience(link, link->connecting.address_count > 0 || link->connecting.route_hurried
-				   ? PATIENCE_PART
-				   : 1);
+	set_timeout(link, link->connecting.address_count > 0 || link->connecting.route_hurried
+				  ? SHORT_TIMEOUT_DIVISOR
+				  : 1);
 }
 
 static void connect_to_host(struct rlk_link *link)
 {
-	link->connecting.failed = link->connecting.recalled = link->connecting.left_one =
-		link->connecting.second_time = false;
+	link->connecting.failed = link->connecting.recalled = link->connecting.cut_short =
+		link->connecting.second_pass = false;
 	link->connecting.address = 0;
 	link->connecting.route_hurried = rlk_routes_hurry(&link->connecting.routes, link->node);
 	link->error = (struct rlk_node_error){0};
@@ -247,7 +247,7 @@ static void connect_to_master(struct rlk_link *link)
 			      rlk_now(cluster) + PENDING_US);
 		return;
 	}
-	if (route == RLK_ROUTE_NONE) { /* It was pending in vain. */
+	if (route == RLK_ROUTE_NONE) { /* The pending route does not exist after all. */
 		rlk_link_fail(link, REDLOCK_NODE_ERROR_NONE, "");
 		return;
 	}
@@ -270,7 +270,7 @@ static void leave_route(struct rlk_link *link)
 		routes->error = link->error;
 		rlk_group_name_master(&link->url, &routes->error);
 	}
-	if (!was_up && rlk_routes_next(routes, link->node, link->connecting.left_one)) {
+	if (!was_up && rlk_routes_next(routes, link->node, link->connecting.cut_short)) {
 		connect_to_master(link);
 	} else {
 		link->error = routes->error;
@@ -280,17 +280,17 @@ static void leave_route(struct rlk_link *link)
 
 /* ---- The link -------------------------------------------------------------------------------- */
 
-/* Is there an address to try? */
-static bool is_another_left(struct rlk_link *link)
+/* Returns true if an address remains to be tried. Starts the second pass when that is due. */
+static bool has_next_address(struct rlk_link *link)
 {
 	if (link->connecting.address == link->connecting.address_count &&
-	    link->connecting.left_one && !link->connecting.route_hurried) {
-		link->connecting.left_one = false;
-		link->connecting.second_time = true;
+	    link->connecting.cut_short && !link->connecting.route_hurried) {
+		link->connecting.cut_short = false;
+		link->connecting.second_pass = true;
 		link->connecting.address = 0;
 	}
 	/* The second pass skips the last address, which has had the whole timeout already. */
-	return link->connecting.address + link->connecting.second_time <
+	return link->connecting.address + link->connecting.second_pass <
 	       link->connecting.address_count;
 }
 
@@ -304,8 +304,9 @@ static void note_timeout(struct rlk_link *link)
 	}
 }
 
-/* Something has failed, or has taken too long: the look-up, the connection or the login. */
-static void on_patience(struct rlk_timer *timer, uint64_t now_us)
+/* Runs when the lookup, the connection or the login has failed or timed out, and to poll for a
+ * pending route. */
+static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_link *link = RLK_CONTAINER_OF(timer, struct rlk_link, connecting.patience);
 
@@ -316,17 +317,17 @@ static void on_patience(struct rlk_timer *timer, uint64_t now_us)
 	}
 	if (link->connecting.resolving && !link->connecting.failed) {
 		link->connecting.resolving = false;
-		link->connecting.left_one = link->connecting.route_hurried;
-		recall(link, "no answer from DNS yet");
+		link->connecting.cut_short = link->connecting.route_hurried;
+		use_previous_addresses(link, "no answer from DNS yet");
 		return;
 	}
 	if (!link->connecting.failed) {
 		note_timeout(link);
-		link->connecting.left_one |= link->connecting.hurried;
+		link->connecting.cut_short |= link->connecting.hurried;
 	}
 	rlk_link_close(link);
 	link->connecting.failed = false;
-	if (link->node->state != RLK_UP && is_another_left(link)) {
+	if (link->node->state != RLK_UP && has_next_address(link)) {
 		connect_to_next(link);
 	} else if (link->url.group != RLK_URL_SERVER) {
 		leave_route(link);
@@ -367,7 +368,7 @@ void rlk_link_init(struct rlk_link *link, struct rlk_links *all, struct rlk_node
 	all->resolved = on_lookups_answered;
 	link->all = all;
 	link->node = node;
-	link->connecting.patience.fire = on_patience;
+	link->connecting.patience.fire = on_timer;
 	rlk_subscriber_init(&link->subscriber);
 	rlk_liveness_init(&link->liveness, on_vanished);
 }

@@ -1,4 +1,4 @@
-/* dial.h - opens one connection, builds its first command, and explains why it ended. */
+/* dial.h - opens a connection, builds its first command, and explains why it failed. */
 #ifndef RLK_REDIS_DIAL_H
 #define RLK_REDIS_DIAL_H
 
@@ -15,43 +15,44 @@ struct rlk_link;
 /* The server at the other end of a connection. */
 struct rlk_target {
 	struct rlk_links *all;
-	const struct rlk_url *url; /* Of the node: says how to connect. */
-	const char *host;	   /* As listed or announced. */
+	const struct rlk_url *url; /* The node's URL, which determines the transport. */
+	const char *host;	   /* As listed in the URL or announced by a group. */
 	const char *ip;
 	unsigned port;
-	bool greeted;				    /* It has said something. */
-	struct rlk_secret secrets[RLK_SECRETS_MAX]; /* What its replies may repeat. */
+	bool greeted;				    /* The server has sent a reply. */
+	struct rlk_secret secrets[RLK_SECRETS_MAX]; /* Passwords to hide when quoting replies. */
 };
 
-/* The current address of @link. */
+/* Returns the target for the current address of @link. */
 struct rlk_target rlk_target_of(const struct rlk_link *link);
 
-/* Begin to connect. The caller sets the callbacks and the data of
- * the context, which @tls must outlive. NULL: it has failed, and @why has the reason. */
+/* Starts to connect. The caller sets the callbacks and the data of the context, which @tls must
+ * outlive. Returns NULL on failure, with the reason in @why. */
 redisAsyncContext *rlk_dial(struct rlk_target to, const struct rlk_io_use *use,
 			    struct rlk_tls_peer *tls, struct rlk_node_error *why);
-/* Call in the connect callback, before errno changes. False: the connection has failed, and @why
- * has the reason. */
+/* Call this in the connect callback, before errno changes. Returns false if the connection has
+ * failed, with the reason in @why. */
 bool rlk_dial_done(struct rlk_target to, const redisAsyncContext *ac, int status,
 		   struct rlk_tls_peer *tls, struct rlk_node_error *why);
-/* Call in the disconnect callback: writes the reason to @why. */
+/* Call this in the disconnect callback. It writes the reason to @why. */
 void rlk_dial_lost(struct rlk_target to, const redisAsyncContext *ac,
 		   const struct rlk_tls_peer *tls, bool logged_in, struct rlk_node_error *why);
-/* The reason for a connection that has timed out; @ac may be NULL. */
+/* Writes the error for a connection that has timed out to @why. @ac may be NULL. */
 void rlk_dial_silence(const redisAsyncContext *ac, const struct rlk_tls_peer *tls,
 		      struct rlk_node_error *why);
 
-/* Of the errors at several addresses, one with a higher rank says more about what to correct.
- * @greeted: a server has replied there. */
+/* Ranks an error by how useful it is to the user, so that the best one can be reported when several
+ * addresses fail. Higher is better. @greeted is true if the server has replied. */
 int rlk_dial_error_rank(const struct rlk_node_error *why, bool greeted);
 
-/* Fill @argv with HELLO, the first command of a login. Returns the count. */
+/* Fills @argv with HELLO, the first command of a login. Returns the number of arguments. */
 int rlk_dial_hello_args(const struct redlock_credentials *credentials, const char *client_name,
 			const char *argv[RLK_GREETING_MAX]);
-/* Fill @argv with AUTH, for a server without HELLO. Returns the count; 0: there is no password. */
+/* Fills @argv with AUTH, for a server without HELLO. Returns the number of arguments, or 0 if there
+ * is no password. */
 int rlk_dial_auth_args(const struct redlock_credentials *credentials,
 		       const char *argv[RLK_GREETING_MAX]);
-/* Does the reply to HELLO say that the server has no such command? */
+/* Returns true if the reply to HELLO shows that the server does not have that command. */
 bool rlk_dial_lacks_hello(const redisReply *reply);
 
 #endif

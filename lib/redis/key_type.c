@@ -1,12 +1,12 @@
-/* key_type.c - finds out whether a lock is held by a key of another type, and warns of that.
+/* key_type.c - warns if a lock is held by a key that is not a string.
  *
  * Some libraries keep their locks in hashes, so a key that expires is a holder whatever its type.
  * But it may also be a cache entry that happens to have the lock's name, and only a person can
  * tell.
  *
- * An inspection names the type. A refusal does not, and that of SET NX does not even hint at it. So
- * the node is asked separately, but rarely, since nearly all refusals are for ordinary locks. The
- * answer decides nothing about a lock. */
+ * The reply to an inspection includes the type. A refusal does not, and a refused SET NX gives no
+ * hint at all. So the type is queried separately, but rarely, since nearly all refusals are caused
+ * by ordinary locks. The result never affects a lock. */
 #include "key_type.h"
 
 #include <stdio.h>
@@ -15,11 +15,11 @@
 #include "../core/validity.h"
 #include "link.h"
 
-/* The least pause between questions, with and without a sign of another type. */
-#define SIGN_PAUSE_US 1000000
-#define OTHER_PAUSE_US 10000000
+/* The minimum interval between queries, with and without a hint of another type. */
+#define HINTED_PAUSE_US 1000000
+#define UNHINTED_PAUSE_US 10000000
 
-/* ---- Answers --------------------------------------------------------------------------------- */
+/* ---- Replies --------------------------------------------------------------------------------- */
 
 static struct rlk_link *answered(const redisAsyncContext *ac, const redisReply *reply)
 {
@@ -28,7 +28,7 @@ static struct rlk_link *answered(const redisAsyncContext *ac, const redisReply *
 	if (link == NULL || reply == NULL) {
 		return NULL;
 	}
-	link->key_type.asks = reply->type == REDIS_REPLY_ERROR && rlk_rights_forbid(reply->str);
+	link->key_type.blocked = reply->type == REDIS_REPLY_ERROR && rlk_rights_forbid(reply->str);
 	return link;
 }
 
@@ -69,7 +69,7 @@ static void on_type(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-/* ---- Questions ------------------------------------------------------------------------------- */
+/* ---- Queries --------------------------------------------------------------------------------- */
 
 static bool ask(struct rlk_link *link, redisCallbackFn *cb, int argc, const char *const *argv,
 		const size_t *lens)
@@ -107,24 +107,24 @@ static bool ask_native(struct rlk_link *link, const struct rlk_name *name)
 	       ask(link, on_type, 2, (const char *[]){"TYPE", name->bytes}, lens);
 }
 
-static void follow_up(struct rlk_link *link, const struct rlk_request *request, bool has_sign)
+static void follow_up(struct rlk_link *link, const struct rlk_request *request, bool has_hint)
 {
 	struct rlk_key_type *state = &link->key_type;
 	uint64_t at_us = request->asked_us;
 	const struct rlk_name *name;
 
-	if (state->other_us == 0) {
-		state->other_us = rlk_later(at_us, SIGN_PAUSE_US);
+	if (state->unhinted_us == 0) {
+		state->unhinted_us = rlk_later(at_us, HINTED_PAUSE_US);
 	}
-	if (state->asks || at_us < (has_sign ? state->sign_us : state->other_us) ||
+	if (state->blocked || at_us < (has_hint ? state->hinted_us : state->unhinted_us) ||
 	    link->connecting.failed || link->all->cluster->closing) {
 		return;
 	}
-	state->sign_us = rlk_later(at_us, SIGN_PAUSE_US);
-	state->other_us = rlk_later(at_us, OTHER_PAUSE_US);
+	state->hinted_us = rlk_later(at_us, HINTED_PAUSE_US);
+	state->unhinted_us = rlk_later(at_us, UNHINTED_PAUSE_US);
 	name = rlk_link_keys(link, rlk_request_describe(request).name);
-	state->asks = name != NULL &&
-		      (link->wire_node.native ? ask_native(link, name) : ask_by_script(link, name));
+	state->blocked = name != NULL && (link->wire_node.native ? ask_native(link, name)
+								 : ask_by_script(link, name));
 }
 
 void rlk_key_type_heard(struct rlk_link *link, const struct rlk_request *request,

@@ -1,16 +1,16 @@
-/* liveness.c - is it the server that is silent, or only the connection?
+/* liveness.c - distinguishes a dead connection from an unresponsive server.
  *
- * A connection can vanish without a word: while the program or its machine was suspended, or
- * because a firewall or a load balancer has forgotten it. Nothing tells that from a slow server but
- * a new connection. So a second one asks for a PING if the first command after a long pause is not
- * answered within a few round trips, or any other a little after the node timeout:
- *   - The old connection answers after all: the new one is closed.
- *   - Only the new one answers: the old one is dropped, and the node is connected to again at once.
- *     The core then releases whatever its commands may have set.
- *   - Neither does: the server hangs, or is gone. The new one is closed, and there is no other
- *     until the server has answered something: many clients must not make it worse.
+ * A connection can die silently, while the program or its machine is suspended, or because a
+ * firewall or a load balancer has dropped it. Only a new connection can distinguish that from a
+ * slow server. So PING is sent on a second connection if the first command after a long pause has
+ * no reply within a few round trips, or any other command has none shortly after the node timeout.
+ *   - If the old connection answers after all, the new one is closed.
+ *   - If only the new one answers, the old one is dropped, and the node reconnects immediately. The
+ *     core then releases whatever the unanswered commands may have set.
+ *   - If neither answers, the server is hung or down. The new connection is closed, and there is no
+ *     further check until the server has replied, so that many clients do not add to its load.
  *
- * PING needs no log-in: NOAUTH is an answer, too. */
+ * PING needs no login, because NOAUTH also counts as an answer. */
 #include "liveness.h"
 
 #include <stddef.h>
@@ -20,17 +20,18 @@
 #include "dial.h"
 #include "link.h"
 
-/* What a healthy server takes at most, besides two round trips. A node timeout may be as short. */
-#define PATIENCE_US 50000
-/* An answer on the old connection may be here already, and not have been read. */
-#define LAST_CALL_US 1000
+/* The longest that a healthy server takes to reply, in addition to two round trips. The node
+ * timeout may be just as short. */
+#define REPLY_WAIT_US 50000
+/* Allows time to read a reply that has already arrived on the old connection. */
+#define GRACE_US 1000
 
 static struct rlk_link *link_of(struct rlk_liveness *check)
 {
 	return RLK_CONTAINER_OF(check, struct rlk_link, liveness);
 }
 
-static void go_on_in(struct rlk_liveness *check, uint64_t us)
+static void set_timer(struct rlk_liveness *check, uint64_t us)
 {
 	struct rlk_cluster *cluster = link_of(check)->all->cluster;
 
@@ -43,7 +44,7 @@ void rlk_liveness_begin(struct rlk_link *link)
 
 	if (check->state == RLK_LIVENESS_NONE) {
 		check->state = RLK_LIVENESS_WAITS;
-		go_on_in(check, PATIENCE_US + 2 * (uint64_t)link->node->rtt_us);
+		set_timer(check, REPLY_WAIT_US + 2 * (uint64_t)link->node->rtt_us);
 	}
 }
 
@@ -67,7 +68,7 @@ void rlk_liveness_end(struct rlk_link *link)
 
 /* ---- The new connection ---------------------------------------------------------------------- */
 
-/* A server that is full or busy answers with another error: then the old connection is kept. */
+/* A server that is full or busy replies with another error, and the old connection is then kept. */
 static bool would_serve(const redisReply *reply)
 {
 	return reply->type == REDIS_REPLY_STATUS ||
@@ -83,7 +84,7 @@ static void on_pong(redisAsyncContext *ac, void *r, void *data)
 	(void)data;
 	if (check != NULL && reply != NULL) {
 		check->state = would_serve(reply) ? RLK_LIVENESS_ANSWERED : RLK_LIVENESS_ASKS;
-		go_on_in(check, LAST_CALL_US);
+		set_timer(check, GRACE_US);
 	}
 }
 
@@ -92,7 +93,7 @@ static void on_ready(redisAsyncContext *ac)
 	static const char ping[] = "*1\r\n$4\r\nPING\r\n";
 
 	if (ac->data != NULL && !rlk_io_command(ac, on_pong, NULL, ping, sizeof ping - 1)) {
-		go_on_in(ac->data, 0);
+		set_timer(ac->data, 0);
 	}
 }
 
@@ -108,7 +109,7 @@ static void on_connect(const redisAsyncContext *ac, int status)
 		check->ac = NULL; /* hiredis frees it. */
 	}
 	if (!rlk_dial_done(rlk_target_of(link_of(check)), ac, status, &check->tls, &why)) {
-		go_on_in(check, 0);
+		set_timer(check, 0);
 	}
 }
 
@@ -118,8 +119,8 @@ static void on_disconnect(const redisAsyncContext *ac, int status)
 
 	(void)status;
 	if (check != NULL) {
-		check->ac = NULL;   /* hiredis frees it. */
-		go_on_in(check, 0); /* An answer that has come still counts. */
+		check->ac = NULL;    /* hiredis frees it. */
+		set_timer(check, 0); /* A reply that was already received still counts. */
 	}
 }
 
@@ -139,9 +140,9 @@ static bool dial(struct rlk_link *link)
 	return true;
 }
 
-/* ---- What comes next ------------------------------------------------------------------------- */
+/* ---- The timer ------------------------------------------------------------------------------- */
 
-static void on_next(struct rlk_timer *timer, uint64_t now_us)
+static void on_timer(struct rlk_timer *timer, uint64_t now_us)
 {
 	struct rlk_liveness *check = RLK_CONTAINER_OF(timer, struct rlk_liveness, next);
 	struct rlk_link *link = link_of(check);
@@ -150,7 +151,7 @@ static void on_next(struct rlk_timer *timer, uint64_t now_us)
 	(void)now_us;
 	if (state == RLK_LIVENESS_WAITS && dial(link)) {
 		check->state = RLK_LIVENESS_ASKS;
-		go_on_in(check, rlk_us(link->all->cluster->config.connect_timeout_ms));
+		set_timer(check, rlk_us(link->all->cluster->config.connect_timeout_ms));
 		return;
 	}
 	hang_up(check);
@@ -162,6 +163,6 @@ static void on_next(struct rlk_timer *timer, uint64_t now_us)
 
 void rlk_liveness_init(struct rlk_liveness *check, void (*vanished)(struct rlk_link *link))
 {
-	check->next.fire = on_next;
+	check->next.fire = on_timer;
 	check->vanished = vanished;
 }

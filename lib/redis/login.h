@@ -9,28 +9,28 @@
 
 struct rlk_link;
 
-/* The state of a log-in. */
+/* The state of a login. */
 struct rlk_login {
 	unsigned replies_due;
-	bool greeted; /* The server has said something. */
-	bool plain;   /* It has no HELLO. */
-	bool named;   /* We are another user than the default one. */
-	/* admit.c: the node looks new, and waits for the others; it does not look new. */
+	bool greeted; /* The server has sent a reply. */
+	bool plain;   /* The server does not have HELLO. */
+	bool named;   /* The user is not the default user. */
+	/* The verdict of admit.c. looks_new is set only while the node waits for the others. */
 	bool looks_new, not_new;
 	struct rlk_node_error excluded; /* Why the votes of this node cannot be counted. */
-	/* While enrolling: born, the server's time and its history. Without scripts, whether the
-	 * incarnation key was found, how often it was read, and its value. */
+	/* What the restart guard has read: born, the server's time and its history. Without
+	 * scripts, also whether the incarnation key was found, how often it was read (looks), and
+	 * its value (was). */
 	uint64_t born_us, node_now_us;
 	struct rlk_history history;
 	bool found;
 	unsigned looks;
 	char was[RLK_INCARNATION_MAX];
-	bool admitted;	  /* By this login. */
+	bool admitted;	  /* This login has admitted the node. */
 	uint64_t term_us; /* As in struct rlk_enrolment. */
 	bool term_admitted;
-	void (*after_term)(struct rlk_link *link); /* The step after group/term_record.c. */
-	redisCallbackFn
-		*on_list; /* Gets the replies that the login expects at rlk_link_heard_list(). */
+	void (*after_term)(struct rlk_link *link); /* Called when the term is recorded. */
+	redisCallbackFn *on_list; /* Receives the login's replies from rlk_link_heard_list(). */
 	struct rlk_node_error no_select;    /* The error of a server without SELECT. */
 	char tag_shard[RLK_NODE_ERROR_MAX]; /* The shard that has RLK_HASH_TAG; empty if unknown. */
 };
@@ -40,7 +40,7 @@ static inline bool rlk_login_is_excluded(const struct rlk_login *login)
 	return login->excluded.code != REDLOCK_NODE_ERROR_NONE;
 }
 
-/* From a fresh connection to rlk_node_up() or rlk_link_fail(). */
+/* Starts the login on a new connection. It finishes with rlk_node_up() or rlk_link_fail(). */
 void rlk_login_start(struct rlk_link *link);
 
 #endif

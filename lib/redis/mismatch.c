@@ -5,8 +5,9 @@
  * then refreshes the records periodically. No lock waits for a refresh, and a failed refresh is not
  * reported. lua/clients.lua is the server's part.
  *
- * One voter against three is never intentional, and gives a lock two holders on a healthy Cluster.
- * So a client with a Cluster URL always looks for that conflict, and always refuses. */
+ * If one client uses one voter in a Cluster and another uses three, a lock can have two holders
+ * even on healthy servers. That is never intentional, so a client with a Cluster URL always checks
+ * for this conflict, and refuses to acquire locks if it finds one. */
 #include "mismatch.h"
 
 #include <inttypes.h>
@@ -46,7 +47,7 @@ static unsigned position_of(const struct rlk_cluster *cluster, unsigned node)
 	return (lists[1] & bit) != 0 ? 1 + rlk_count(lists[0] | (lists[1] & before)) : 0;
 }
 
-/* The order of the hosts in a group's URL means nothing, so it must not change the name. */
+/* The order of the hosts in a group's URL is irrelevant, so it must not affect the name. */
 static void name_group(const struct rlk_url *url, char name[GROUP_NAME_MAX])
 {
 	const char *at = url->hosts, *path = strchr(url->address, '/');
@@ -234,7 +235,7 @@ static bool is_recently_started(const struct rlk_link *link)
 struct search {
 	struct rlk_links *all;
 	uint64_t now_us;
-	bool refuses; /* Whatever the option mismatch says. */
+	bool refuses; /* Acquires are refused, regardless of the mismatch option. */
 	bool early;   /* Some clients may not have logged in to all of our nodes yet. */
 	char text[RLK_OTHERS_TEXT_MAX]; /* The differences found so far. */
 	struct rlk_mismatch_index index;
@@ -606,7 +607,7 @@ static void on_refreshed(redisAsyncContext *ac, void *r, void *data)
 	    rlk_wire_number(reply->element[0], &server_us)) {
 		rlk_mismatch_on_reply(link, server_us, reply->element + 1);
 	} else if (reply->type == REDIS_REPLY_ERROR && rlk_rights_forbid(reply->str)) {
-		link->found.asks = false; /* Until the next login. */
+		link->found.asks = false; /* The next login enables refreshes again. */
 	}
 }
 
@@ -662,7 +663,7 @@ void rlk_mismatch_changed(struct rlk_links *all)
 		all->links[i].found.pending = false;
 	}
 	refresh_all(all);
-	/* The records at hand may conflict with the new lists, or no longer do. */
+	/* Compare the cached records with the new lists, which may add or resolve a conflict. */
 	if (all->groups != NULL) {
 		compare_all(all);
 	}

@@ -9,7 +9,7 @@
 #include "../core/lists.h"
 #include "../text/percent.h"
 
-#define TEXT_MAX 1024 /* Of a key format. Addresses are shorter. */
+#define TEXT_MAX 1024 /* The maximum length of a key format. Addresses are shorter. */
 #define DIGEST_LEN 9
 #define NOWHERE RLK_NODES_MAX
 /* At most this many replaced servers are named. */
@@ -32,16 +32,17 @@ static uint32_t digest(const char *text)
 	return hash;
 }
 
-static char *add_word(char *end, const char *text, size_t most, const char *plain)
+static char *add_word(char *end, const char *text, size_t max_len, const char *plain)
 {
 	char word[3 * TEXT_MAX + 1];
 	size_t len = (size_t)(rlk_percent_write(word, text, TEXT_MAX, plain) - word);
 
-	if (len <= most) {
+	if (len <= max_len) {
 		memcpy(end, word, len + 1);
 		return end + len;
 	}
-	return end + sprintf(end, "%.*s~%08" PRIx32, (int)(most - DIGEST_LEN), word, digest(text));
+	return end +
+	       sprintf(end, "%.*s~%08" PRIx32, (int)(max_len - DIGEST_LEN), word, digest(text));
 }
 
 struct rlk_word rlk_profile_format(char buffer[RLK_PROFILE_FORMAT_MAX + 1], const char *key_format)
@@ -96,12 +97,12 @@ char *rlk_profile_add_third_voter(char *end, char before, const char *address, c
 
 /* ---- Parsing a profile ----------------------------------------------------------------------- */
 
-/* The word at *@at, which moves past the word and its delimiter. */
-static struct rlk_word next_word(const char **at, const char *end, const char *ends_it)
+/* Returns the word at *@at, and advances *@at past the word and its delimiter. */
+static struct rlk_word next_word(const char **at, const char *end, const char *delimiters)
 {
 	struct rlk_word word = {.at = *at};
 
-	while (*at < end && strchr(ends_it, **at) == NULL) {
+	while (*at < end && strchr(delimiters, **at) == NULL) {
 		++*at;
 	}
 	word.len = (size_t)(*at - word.at);
@@ -160,9 +161,9 @@ bool rlk_profile_read(struct rlk_profile *profile, const char *line, size_t len)
 	return profile->key_format.len > 0 && profile->node_count > 0;
 }
 
-/* ---- Words ----------------------------------------------------------------------------------- */
+/* ---- Decoding text for messages -------------------------------------------------------------- */
 
-/* Text from other clients may hold anything: it must not end a line, or colour a terminal. */
+/* Text from other clients is untrusted, so line breaks and terminal escapes are replaced. */
 static void read_word(struct rlk_word word, char *text, size_t size)
 {
 	rlk_percent_read(word.at, word.at + word.len, text, size);
@@ -173,7 +174,7 @@ static void read_word(struct rlk_word word, char *text, size_t size)
 	}
 }
 
-/* The value of "key=value", up to the next '/'. */
+/* Copies the value that follows @key in the identity @name, up to the next '/'. */
 static void read_part(struct rlk_word name, const char *key, char *text, size_t size)
 {
 	const char *at = name.at, *end = name.at + name.len, *slash;
@@ -207,7 +208,7 @@ void rlk_other_name(char who[RLK_WHO_MAX], struct rlk_word name)
 	snprintf(who, RLK_WHO_MAX, "%s (%s, process %s of %s)", host, purpose, pid, user);
 }
 
-/* ---- Which nodes are the same? --------------------------------------------------------------- */
+/* ---- Matching the nodes of two clients ------------------------------------------------------- */
 
 static unsigned find_name(const struct rlk_profile *profile, struct rlk_word name)
 {
@@ -219,8 +220,8 @@ static unsigned find_name(const struct rlk_profile *profile, struct rlk_word nam
 	return i < profile->node_count ? i : NOWHERE;
 }
 
-/* For each node of one client, its position in the other client's list, or NOWHERE. The number in
- * the line that the other client has stored on a server counts for more than equal names. */
+/* For each node of one client, its position in the other client's list, or NOWHERE. The position
+ * that the other client has recorded on a server takes precedence over equal names. */
 struct pairs {
 	unsigned theirs[RLK_NODES_MAX], ours[RLK_NODES_MAX];
 };
@@ -248,13 +249,14 @@ static void pair_up(const struct rlk_profile *ours, const struct rlk_other *othe
 	}
 }
 
-/* ---- Do two lists fit? ----------------------------------------------------------------------- */
+/* ---- The overlap of two lists ---------------------------------------------------------------- */
 
 struct count {
 	unsigned ours, theirs; /* Nodes in the list. */
 	unsigned common;       /* Nodes that are surely in both lists. */
-	unsigned most;	       /* Nodes that may be in both lists. */
-	bool voters_differ; /* One list has three voters in a Cluster, and the other one of them. */
+	unsigned max_common;   /* Nodes that may be in both lists. */
+	/* One list has three voters in a Cluster, and the other has only one of them. */
+	bool voters_differ;
 };
 
 static bool is_in(const struct rlk_profile *profile, unsigned i, unsigned list)
@@ -280,12 +282,12 @@ static bool has_three_voters(const struct rlk_profile *profile, unsigned list)
 	return has_third && nodes == 3;
 }
 
-/* The three voters of a Cluster come together, so the record on one of them is conclusive. */
+/* The three voters of a Cluster are always listed together, so one record is conclusive. */
 static void count_voters(struct count *count, bool we_have_three, bool they_have_three)
 {
 	if (count->common > 0 && (we_have_three || they_have_three)) {
 		count->voters_differ = we_have_three != they_have_three;
-		count->common = count->most = count->voters_differ ? 1 : 3;
+		count->common = count->max_common = count->voters_differ ? 1 : 3;
 	}
 }
 
@@ -309,13 +311,13 @@ static struct count count(const struct rlk_profile *ours, unsigned list,
 			unknown += pairs->ours[i] == NOWHERE;
 		}
 	}
-	count.most = count.common + (open < unknown ? open : unknown);
+	count.max_common = count.common + (open < unknown ? open : unknown);
 	count_voters(&count, has_three_voters(ours, list),
 		     has_three_voters(&other->profile, their_list));
 	return count;
 }
 
-/* The least overlap of two majorities, if @common nodes are in both lists. */
+/* Returns the smallest possible overlap of two majorities, if @common nodes are in both lists. */
 static int overlap(const struct count *count, unsigned common)
 {
 	unsigned majorities = rlk_quorum(count->ours) + rlk_quorum(count->theirs);
@@ -323,12 +325,12 @@ static int overlap(const struct count *count, unsigned common)
 	return (int)majorities - (int)(count->ours + count->theirs - common);
 }
 
-/* ---- What differs? --------------------------------------------------------------------------- */
+/* ---- Finding and describing conflicts -------------------------------------------------------- */
 
 #define NODES_STEP "two clients may hold one lock. Next: give all clients the same list of nodes"
 
-/* The names of the nodes in @list that have no pair, as "a" or "a and b"; a name of another machine
- * with that machine. */
+/* Writes the names of the nodes in @list that the other client lacks, as "a" or "a and b". A local
+ * address is followed by its machine, as in "localhost:6379 of web2". */
 static void name_unpaired(const struct rlk_profile *profile, unsigned list, const unsigned *pairs,
 			  char *text, size_t size)
 {
@@ -357,7 +359,7 @@ static void name_unpaired(const struct rlk_profile *profile, unsigned list, cons
 static bool lists_conflict(const struct rlk_profile *ours, const struct rlk_other *other,
 			   const struct pairs *pairs, unsigned *closest)
 {
-	int most = -2 * RLK_NODES_MAX;
+	int best = -2 * RLK_NODES_MAX;
 	unsigned pair;
 
 	*closest = 0;
@@ -367,11 +369,11 @@ static bool lists_conflict(const struct rlk_profile *ours, const struct rlk_othe
 		if (n.ours == 0 || n.theirs == 0) {
 			continue;
 		}
-		if (overlap(&n, n.most) > 0) {
+		if (overlap(&n, n.max_common) > 0) {
 			return false;
 		}
-		if (overlap(&n, n.common) > most) {
-			most = overlap(&n, n.common);
+		if (overlap(&n, n.common) > best) {
+			best = overlap(&n, n.common);
 			*closest = pair;
 		}
 	}
@@ -390,11 +392,11 @@ static bool voters_differ(const struct rlk_profile *ours, const struct rlk_other
 }
 
 static void describe_voters(const struct rlk_profile *ours, const struct rlk_other *other,
-			    char *words, size_t size)
+			    char *text, size_t size)
 {
 	bool we_have_three = has_three_voters(ours, 0) || has_three_voters(ours, 1);
 
-	snprintf(words, size,
+	snprintf(text, size,
 		 "%s uses %s in this Cluster, and this client %s: two clients may hold one lock. "
 		 "Next: give all clients the same URL, with or without voters=3, and wait for the "
 		 "maximum TTL",
@@ -404,7 +406,7 @@ static void describe_voters(const struct rlk_profile *ours, const struct rlk_oth
 
 static void describe_nodes(const struct rlk_profile *ours, unsigned list,
 			   const struct rlk_other *other, unsigned their_list,
-			   const struct pairs *pairs, char *words, size_t size)
+			   const struct pairs *pairs, char *text, size_t size)
 {
 	struct count n = count(ours, list, other, their_list, pairs);
 	char mine[512], theirs[512];
@@ -413,16 +415,16 @@ static void describe_nodes(const struct rlk_profile *ours, unsigned list,
 	name_unpaired(&other->profile, their_list, pairs->ours, theirs, sizeof theirs);
 	if (n.ours == n.theirs && n.ours - n.common <= NAMED_MAX && mine[0] != '\0' &&
 	    theirs[0] != '\0') {
-		snprintf(words, size, "%s has %s in its list in place of %s: " NODES_STEP,
+		snprintf(text, size, "%s has %s in its list in place of %s: " NODES_STEP,
 			 other->who, theirs, mine);
 	} else if (n.common == n.ours) {
-		snprintf(words, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
+		snprintf(text, size, "%s uses %u nodes, and this client %u of them: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
 	} else if (n.common == n.theirs) {
-		snprintf(words, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
+		snprintf(text, size, "%s uses %u of the %u nodes of this client: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
 	} else {
-		snprintf(words, size,
+		snprintf(text, size,
 			 "%s uses %u nodes, and this client %u, and not enough of them are the "
 			 "same: " NODES_STEP,
 			 other->who, n.theirs, n.ours);
@@ -430,19 +432,19 @@ static void describe_nodes(const struct rlk_profile *ours, unsigned list,
 }
 
 static void describe_format(const struct rlk_profile *ours, const struct rlk_other *other,
-			    char *words, size_t size)
+			    char *text, size_t size)
 {
 	char mine[RLK_PROFILE_FORMAT_MAX + 1], theirs[RLK_PROFILE_FORMAT_MAX + 1];
 
 	read_word(ours->key_format, mine, sizeof mine);
 	read_word(other->profile.key_format, theirs, sizeof theirs);
-	snprintf(words, size,
+	snprintf(text, size,
 		 "%s uses the key format '%s', and this client '%s': their locks do not exclude "
 		 "each other. Next: give all clients the same key format",
 		 other->who, theirs, mine);
 }
 
-/* "60 s", or "1500 ms". */
+/* Formats a duration, such as "60 s" or "1500 ms". */
 static const char *duration(uint32_t ms, char text[24])
 {
 	bool whole = ms % 1000 == 0;
@@ -451,30 +453,30 @@ static const char *duration(uint32_t ms, char text[24])
 	return text;
 }
 
-static void describe_ttl(const struct rlk_profile *ours, const struct rlk_other *other, char *words,
+static void describe_ttl(const struct rlk_profile *ours, const struct rlk_other *other, char *text,
 			 size_t size)
 {
 	char mine[24], theirs[24];
 
-	snprintf(words, size,
+	snprintf(text, size,
 		 "%s uses a maximum TTL of %s, and this client %s: a restarted server may vote too "
 		 "early. Next: give all clients the same maximum TTL",
 		 other->who, duration(other->profile.max_ttl_ms, theirs),
 		 duration(ours->max_ttl_ms, mine));
 }
 
-/* ---- Is the other client at the same step of a change? --------------------------------------- */
+/* ---- Steps of a change of servers ------------------------------------------------------------ */
 
 #define BOTH_STEP "Next: give all clients both lists before any gets the new list alone"
 #define SAME_STEP "Next: give all clients the same list before the next step of the change"
 
-/* A node that cannot be identified yet is assumed to be the same, if it can be. */
+/* Returns true if the two lists may be equal. Nodes that are not identified yet count as equal. */
 static bool is_same(const struct rlk_profile *ours, unsigned list, const struct rlk_other *other,
 		    unsigned their_list, const struct pairs *pairs)
 {
 	struct count n = count(ours, list, other, their_list, pairs);
 
-	return n.ours == n.theirs && n.most == n.ours;
+	return n.ours == n.theirs && n.max_common == n.ours;
 }
 
 static bool has_two_lists(const struct rlk_profile *profile)
@@ -506,16 +508,16 @@ static bool shares_list(const struct rlk_profile *ours, unsigned list,
 }
 
 static void describe_step(const struct rlk_profile *ours, const struct rlk_other *other,
-			  const struct pairs *pairs, char *words, size_t size)
+			  const struct pairs *pairs, char *text, size_t size)
 {
 	if (has_two_lists(ours)) {
-		snprintf(words, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
+		snprintf(text, size, "%s lacks %s of nodes, and other clients may too. " BOTH_STEP,
 			 other->who,
 			 shares_list(ours, 0, other, pairs)   ? "the new list"
 			 : shares_list(ours, 1, other, pairs) ? "the old list"
 							      : "both lists");
 	} else {
-		snprintf(words, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
+		snprintf(text, size, "%s has %s of nodes, and other clients may too. " SAME_STEP,
 			 other->who, has_two_lists(&other->profile) ? "two lists" : "another list");
 	}
 }

@@ -82,7 +82,8 @@ struct rlk_profile_node {
 
 /* A parsed profile, which points into its text. */
 struct rlk_profile {
-	bool only_voters; /* Its other settings may differ intentionally. */
+	/* Compare only the voters, because other settings may differ intentionally. */
+	bool only_voters;
 	uint32_t max_ttl_ms;
 	struct rlk_word key_format;
 	unsigned node_count;
@@ -99,7 +100,7 @@ char *rlk_profile_begin(char *line, uint32_t max_ttl_ms, const char *key_format)
 char *rlk_profile_add(char *end, char before, const char *address, const char *host);
 /* Like rlk_profile_add(), for the third voter of a Cluster. */
 char *rlk_profile_add_third_voter(char *end, char before, const char *address, const char *host);
-/* Returns @key_format as a profile has it. The result points into @buffer. */
+/* Returns @key_format as it is written in a profile. The result points into @buffer. */
 struct rlk_word rlk_profile_format(char buffer[RLK_PROFILE_FORMAT_MAX + 1], const char *key_format);
 
 /* Parses a profile. Returns false if @line is malformed. */

@@ -1,7 +1,7 @@
-/* phrases.h - the words by which redlock_next_step() recognizes the library's errors of nodes.
+/* phrases.h - the phrases by which redlock_next_step() recognizes the library's node errors.
  *
- * That function gets only a text. Messages are built from these phrases, so it follows when one of
- * them is reworded. Nothing else may search for them: errors have codes. */
+ * That function receives only a message. The messages are built from these macros, so it keeps
+ * working when a phrase is reworded. All other code must test an error's code instead. */
 #ifndef RLK_REDIS_PHRASES_H
 #define RLK_REDIS_PHRASES_H
 

@@ -1,12 +1,12 @@
-/* recheck.c - reads the incarnation of a node again while its restart guard is on, so that the core
- * can see whether the node was admitted (core/guard.c).
+/* recheck.c - rereads the incarnation of a node while its restart guard is active, so that
+ * core/guard.c can detect that the node was admitted.
  *
- *   GET incarnation        usually as it was at the log-in, and then that is all
- *   GET incarnation:lives  only if the log-in could read this key
+ *   GET incarnation        usually unchanged since the login, in which case the rest is skipped
+ *   GET incarnation:lives  only if the login could read this key
  *   TIME
  *
  * These commands write nothing and need no scripts. They are not requests of the core, so an error
- * or a slow reply does not count against the node: its guard just goes on. */
+ * or a slow reply does not count against the node. Its restart guard simply stays active. */
 #include "recheck.h"
 
 #include <string.h>
@@ -22,7 +22,7 @@ static void finish(struct rlk_link *link)
 	}
 }
 
-/* Send the command in the buffer of the links. */
+/* Sends the command that has been encoded in link->all->wire. */
 static void ask(struct rlk_link *link, redisCallbackFn *cb)
 {
 	const struct rlk_wire *wire = &link->all->wire;
@@ -32,7 +32,7 @@ static void ask(struct rlk_link *link, redisCallbackFn *cb)
 	}
 }
 
-/* Returns NULL if there is no use in asking again on this connection. */
+/* Returns the link, or NULL if the connection has failed or the user lacks a permission. */
 static struct rlk_link *answered(const redisAsyncContext *ac, const redisReply *reply)
 {
 	struct rlk_link *link = ac->data;
@@ -60,7 +60,8 @@ static void ask_time(struct rlk_link *link)
 	ask(link, on_time);
 }
 
-/* @seen is "first count last", and @lives has further lives before the last. */
+/* Returns true if @lives still matches @seen, which has the form "first count last". @lives has the
+ * same form, but may list further lives before the last. */
 static bool is_as_seen(const char *lives, const char *seen)
 {
 	const char *last = strrchr(seen, ' ');
@@ -97,7 +98,7 @@ static void on_incarnation(redisAsyncContext *ac, void *r, void *data)
 	if (found->born_us == 0 || found->born_us >= link->wire_node.born_us) {
 		finish(link);
 	} else if (link->wire_node.native || link->guard.seen[0] == '\0') {
-		found->same_life = true; /* A log-in could not tell either. */
+		found->same_life = true; /* A login could not compare the lives either. */
 		ask_time(link);
 	} else {
 		rlk_encode_get(&link->all->wire, rlk_link_incarnation_key(link), ":lives");

@@ -1,10 +1,10 @@
-/* recheck.h - reads the incarnation of a node again while its restart guard is on. */
+/* recheck.h - rereads the incarnation of a node while its restart guard is active. */
 #ifndef RLK_REDIS_RECHECK_H
 #define RLK_REDIS_RECHECK_H
 
 struct rlk_link;
 
-/* The core's port of that name. */
+/* Implements recheck() in core/ports.h. */
 void rlk_recheck_begin(struct rlk_link *link);
 
 #endif

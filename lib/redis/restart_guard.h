@@ -1,4 +1,4 @@
-/* restart_guard.h - the last step of a login: since when has the node kept its data? */
+/* restart_guard.h - the last step of a login, which finds out how long a node has kept its data. */
 #ifndef RLK_REDIS_RESTART_GUARD_H
 #define RLK_REDIS_RESTART_GUARD_H
 
@@ -10,37 +10,37 @@
 
 struct rlk_link;
 
-/* A run_id, numbers and a replication id. */
+/* Large enough for "<run_id>:<born>:<replication ID>". */
 #define RLK_INCARNATION_MAX (2 * RLK_RUN_ID_MAX + 32)
 #define RLK_SEEN_MAX 64
 
-/* What a link keeps of the server's data beyond a login. */
+/* What a link remembers about the server's data after a login. */
 struct rlk_restart_guard {
-	char incarnation[RLK_INCARNATION_MAX]; /* As wire_node has it. */
-	char seen[RLK_SEEN_MAX];    /* The life of the server's data at the last login. */
+	char incarnation[RLK_INCARNATION_MAX]; /* The buffer for wire_node.incarnation. */
+	/* The life of the data at the last login, as lua/parts/incarnation.lua defines it. */
+	char seen[RLK_SEEN_MAX];
 	struct rlk_recheck recheck; /* What recheck.c has read so far. */
 };
 
-/* Ask a node since when it has kept its data. Ends in rlk_restart_guard_finish(). */
+/* Determines the node's incarnation with enrol.lua, and then calls rlk_restart_guard_finish(). */
 void rlk_restart_guard_by_script(struct rlk_link *link);
-/* Run the script enrol or admit; @more: @count more arguments, three at most. */
+/* Runs enrol.lua or admit.lua. @more has @count additional arguments, at most three. */
 void rlk_restart_guard_run_script(struct rlk_link *link, redisCallbackFn *cb, const char *text,
 				  const char *const *more, int count);
-/* Go on with the reply of such a script: {born, node time[, life[, came, lines of other
- * clients][, history]]}. */
+/* Continues the login with the reply of either script, which lua/enrol.lua describes. */
 void rlk_restart_guard_on_reply(struct rlk_link *link, const redisReply *reply);
-/* Find out the incarnation of a node where this user may run no scripts. If that is
- * impossible, login.excluded stays as it is. Ends in rlk_restart_guard_finish(). */
+/* Determines the incarnation for a user who may not run scripts, and then calls
+ * rlk_restart_guard_finish(). If it cannot be determined, login.excluded is left unchanged. */
 void rlk_restart_guard_native(struct rlk_link *link);
-/* Tell the core. @born_us: 0 if no incarnation is known. */
+/* Reports the completed login to the core. @born_us is 0 if no incarnation is known. */
 void rlk_restart_guard_finish(struct rlk_link *link, uint64_t born_us, uint64_t node_now_us);
-/* The node was admitted since the login: its incarnation has @born_us now. */
+/* Updates born for a node that has been admitted since the login. */
 void rlk_restart_guard_set_born(struct rlk_link *link, uint64_t born_us);
 
-/* Set born_us and same_process of @found, if @reply is the value of the incarnation. */
+/* Sets born_us and same_process in @found, if @reply contains a valid incarnation. */
 void rlk_restart_guard_read_again(const struct rlk_link *link, const redisReply *reply,
 				  struct rlk_recheck *found);
-/* The reply to TIME, in us; 0 if it is anything else. */
+/* Returns the reply to TIME in microseconds, or 0 for any other reply. */
 uint64_t rlk_restart_guard_read_time(const redisReply *reply);
 /* Returns a history of zeros, which gives no early votes, unless @reply has exactly the numbers
  * that lua/parts/history.lua gathers. */

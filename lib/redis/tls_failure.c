@@ -8,11 +8,11 @@
 #include "platform.h"
 
 struct meaning {
-	const char *words;
+	const char *text;
 	enum redlock_node_error code;
 };
 
-/* The room for a certificate's names in a message. */
+/* The maximum total length of a certificate's names in a message. */
 #define NAMES_MAX 88
 
 /* The alerts of RFC 8446, section 6. */
@@ -124,6 +124,6 @@ void rlk_node_error_of_tls(struct rlk_node_error *error, const struct rlk_tls_fa
 	} else {
 		struct meaning plain = plain_cause(failure);
 
-		rlk_node_error_set(error, plain.code, "%s", plain.words);
+		rlk_node_error_set(error, plain.code, "%s", plain.text);
 	}
 }

@@ -4,7 +4,7 @@
 
 #include "node_error.h"
 
-/* The programs around lib/wasm use these numbers. */
+/* The hosts of the WebAssembly module also use these numbers. */
 enum rlk_tls_cause {
 	RLK_TLS_FINE = 0, /* TLS has not failed, although the socket may have. */
 	RLK_TLS_OTHER = 1,
@@ -19,14 +19,14 @@ enum rlk_tls_cause {
 	RLK_TLS_ALERT = 0x100 /* Plus the number of the alert that the server has sent. */
 };
 
-/* What a platform knows about the end of a TLS connection. All zero for a plain connection. */
+/* What a platform knows about a closed TLS connection. It is all zeros for a plain connection. */
 struct rlk_tls_failure {
 	int cause;	   /* enum rlk_tls_cause */
 	bool in_handshake; /* The handshake had not finished. */
 	bool asked;	   /* The server asked for a client certificate, and there is none. */
 	char detail[128];  /* The platform's message, or the names in the certificate. */
 
-	/* Only with RLK_TLS_WRONG_NAME. */
+	/* The remaining members are set only with RLK_TLS_WRONG_NAME. */
 	char host[65];	 /* The name that was expected. */
 	bool lists_host; /* The certificate has that name, but in a field that does not count. */
 	bool names_cut;

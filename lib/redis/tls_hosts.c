@@ -1,8 +1,9 @@
-/* tls_hosts.c - the hosts that a server's certificate may be for, on all platforms.
+/* tls_hosts.c - the host names that are accepted in a server's certificate, on all platforms.
  *
- * Groups announce IP addresses by default, but their certificates mostly have only names. So at an
- * announced IP address, a certificate for any host in the group's URL is accepted too: its owner is
- * trusted to say where the members are. A name, and an address in the URL, must match as usual. */
+ * Groups announce IP addresses by default, but their certificates usually list only names. So at an
+ * announced IP address, a certificate for any host in the group's URL is accepted too, because
+ * those hosts are already trusted to announce the members. An announced name, or an address in the
+ * URL, must match as usual. */
 #include "tls_hosts.h"
 
 #include <string.h>
@@ -26,13 +27,13 @@ bool rlk_tls_name(const char *host, char name[RLK_HOST_MAX])
 		return false;
 	}
 	if (strchr(name, ':') != NULL) {
-		name[strcspn(name, "%")] = '\0'; /* The scope of an IPv6 address. */
+		name[strcspn(name, "%")] = '\0'; /* Remove the scope of an IPv6 address. */
 	}
 	len = strlen(name);
 	if (len > 0 && name[len - 1] == '.') {
 		name[--len] = '\0';
 	}
-	/* OpenSSL would read "" as any name, and a dot in front as any name below. */
+	/* OpenSSL would match "" with any name, and a leading dot with any subdomain. */
 	return len > 0 && name[0] != '.';
 }
 

@@ -58,7 +58,7 @@ bool rlk_url_is_shown_safely(const char *text)
 	return true;
 }
 
-bool rlk_url_number(struct rlk_url_part in, unsigned most, unsigned *value)
+bool rlk_url_number(struct rlk_url_part in, unsigned max, unsigned *value)
 {
 	size_t i;
 
@@ -68,7 +68,7 @@ bool rlk_url_number(struct rlk_url_part in, unsigned most, unsigned *value)
 			return false;
 		}
 		*value = *value * 10 + (unsigned)(in.from[i] - '0');
-		if (*value > most) {
+		if (*value > max) {
 			return false;
 		}
 	}
@@ -97,8 +97,8 @@ static const char *parse_userinfo(struct rlk_url *url, struct rlk_url_part in)
 	return NULL;
 }
 
-/* As in redis://user%3Apassword%40host or redis://host,password=secret. No host has such a name,
- * and it would be shown in messages and sent to the name servers. */
+/* Detects mistakes such as redis://user%3Apassword%40host or redis://host,password=secret. No host
+ * has such a name, and the password would appear in messages and be sent to the name servers. */
 static bool may_have_password(const char *host)
 {
 	/* Only an IPv6 address has colons, and only its scope may follow it. */
@@ -150,10 +150,10 @@ static const char *parse_host(struct rlk_url *url, struct rlk_url_part *in)
 
 const char *rlk_url_parse_authority(struct rlk_url *url, struct rlk_url_part in)
 {
-	const char *bad = parse_host(url, &in);
+	const char *error = parse_host(url, &in);
 
-	if (bad != NULL) {
-		return bad;
+	if (error != NULL) {
+		return error;
 	}
 	url->port = url->group == RLK_URL_SENTINEL ? SENTINEL_PORT_DEFAULT : PORT_DEFAULT;
 	if (in.len == 0) {
@@ -174,7 +174,7 @@ const char *rlk_url_take_userinfo(struct rlk_url *url, const char **text)
 {
 	size_t len = strcspn(*text, "/?#");
 	struct rlk_url_part in = {*text, len};
-	const char *bad;
+	const char *error;
 
 	while (in.len > 0 && in.from[in.len - 1] != '@') {
 		in.len--;
@@ -183,9 +183,9 @@ const char *rlk_url_take_userinfo(struct rlk_url *url, const char **text)
 		return NULL;
 	}
 	*text += in.len;
-	in.len--; /* The '@'. */
-	bad = parse_userinfo(url, in);
-	return bad != NULL || in.len > 0 ? bad : "user: missing before '@'";
+	in.len--; /* Exclude the '@'. */
+	error = parse_userinfo(url, in);
+	return error != NULL || in.len > 0 ? error : "user: missing before '@'";
 }
 
 void rlk_address_show(char out[RLK_SHOWN_ADDRESS_MAX], const char *host, unsigned port)

@@ -11,16 +11,16 @@ struct rlk_url_part {
 	size_t len;
 };
 
-/* Percent-decodes into @out. Returns false if it is malformed, too long or holds a NUL. */
+/* Percent-decodes @in into @out. Returns false if it is malformed, too long or contains a NUL. */
 bool rlk_url_decode(struct rlk_url_part in, char *out, size_t size);
-/* Returns false unless @in is a decimal number up to @most. */
-bool rlk_url_number(struct rlk_url_part in, unsigned most, unsigned *value);
-/* Is it free of control characters? */
+/* Parses a decimal number. Returns false if it is malformed or greater than @max. */
+bool rlk_url_number(struct rlk_url_part in, unsigned max, unsigned *value);
+/* Returns true if @text contains no control characters. */
 bool rlk_url_is_shown_safely(const char *text);
 
-/* These return NULL, or what is wrong. */
+/* The following functions return NULL on success, or else an error message. */
 
-/* Takes "user:password@" off the front of @text, if it is there before the first '/'. */
+/* Parses and skips "user:password@" at the start of *@text, if it precedes the first '/'. */
 const char *rlk_url_take_userinfo(struct rlk_url *url, const char **text);
 /* Sets url->host and url->port from "host[:port]". */
 const char *rlk_url_parse_authority(struct rlk_url *url, struct rlk_url_part in);

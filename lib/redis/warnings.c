@@ -5,8 +5,8 @@
  *                +--> the error of redlock_client_new(), while that function runs
  *                +--> completions and the packages' logs, after it has returned
  *
- * The packages log the lines of the last outlet unchanged, so those name no option of C and no flag
- * of the command, except for a TLS file, which each platform names in its own way. */
+ * The packages log the lines of the last outlet unchanged, so those must not mention C options or
+ * command-line flags. The exception is a TLS file, which each platform names in its own way. */
 #include "warnings.h"
 
 #include <stdarg.h>
@@ -130,7 +130,7 @@ void rlk_warn(struct rlk_links *all, enum redlock_warning_kind kind, uint64_t ca
 	if (warnings->queue != NULL && kind != REDLOCK_WARNING_MAX_HOLD) {
 		warnings->queue(text, warnings->data);
 	}
-	if (cluster->ports->trace != NULL) { /* rlk_trace() would cut the line. */
+	if (cluster->ports->trace != NULL) { /* rlk_trace() would truncate the line. */
 		cluster->ports->trace(cluster->world, traced);
 	}
 }

@@ -47,14 +47,14 @@ void rlk_warnings_pop(struct rlk_links *all);
 /* Frees all pending warnings, and queues no further ones for on_warning. */
 void rlk_warnings_close(struct rlk_links *all);
 
-/* A log-in is over: note for reports whether the server may evict keys or fail over unnoticed, and
- * warn of that once. */
+/* Called after a login. Records for reports whether the server may evict keys or fail over
+ * unnoticed, and warns about that once. */
 void rlk_warn_of_server(struct rlk_link *link);
-/* A key that expires is not a string: warn of that once. @type: "" if it is not known. */
+/* Warns once about a key that expires but is not a string. @type is "" if it is unknown. */
 void rlk_warn_of_type(struct rlk_link *link, const char *key, size_t key_len, const char *type);
-/* Warn that the TLS files cannot be reloaded, once for each reason until they have been. */
+/* Warns that the TLS files cannot be reloaded, once for each reason until a reload succeeds. */
 void rlk_warn_of_tls_files(struct rlk_links *all, const char *why);
-/* Warn that a lease of the resource @name has reached max_hold_ms, once for each name. */
+/* Warns that a lease of the resource @name has reached max_hold_ms, once for each name. */
 void rlk_warn_of_max_hold(struct rlk_links *all, const char *name, size_t len);
 
 #endif

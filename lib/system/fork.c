@@ -1,10 +1,9 @@
-/* fork.c - what a forked child has of its parent's connections.
+/* fork.c - detects a fork, and closes the child's copies of the parent's connections.
  *
- * Both have the same sockets and, unless the child has called uv_loop_fork(), the same epoll set.
- * So the child must not read or write, nor shut a connection down, nor take it out of the epoll
- * set. The set knows a socket by its descriptor and by what is behind that. Once the child has
- * closed its descriptor, whatever libuv and hiredis do to end the connection does not reach the
- * parent's. */
+ * Parent and child share the sockets and, unless the child has called uv_loop_fork(), the epoll
+ * set. So the child must not read, write or shut down a socket, nor remove it from the epoll set.
+ * epoll identifies a socket by both its file descriptor and the open file description. Once the
+ * child has closed its descriptor, the cleanup in libuv and hiredis cannot affect the parent. */
 #include "../redis/platform.h"
 
 #include <sys/mman.h>
@@ -25,7 +24,7 @@ void rlk_process_note(struct rlk_process *process)
 	if (page == MAP_FAILED) {
 		return;
 	}
-	/* Emulators may say yes to any advice, and do nothing: they do so to nonsense, too. */
+	/* Emulators may accept any advice and ignore it. Detect them by passing invalid advice. */
 	if (madvise(page, size, -1) == 0 || madvise(page, size, MADV_WIPEONFORK) != 0) {
 		munmap(page, size);
 		return;
@@ -47,7 +46,7 @@ static void close_copy(redisAsyncContext *ac)
 {
 	if (ac != NULL && ac->c.fd >= 0) {
 		close(ac->c.fd);
-		ac->c.fd = -1; /* Another file may have its number soon. */
+		ac->c.fd = -1; /* The descriptor may soon be reused for another file. */
 	}
 }
 

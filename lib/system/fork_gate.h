@@ -2,7 +2,7 @@
 #ifndef RLK_SYSTEM_FORK_GATE_H
 #define RLK_SYSTEM_FORK_GATE_H
 
-/* In the order in which fork() closes them. */
+/* The gates, in the order in which fork() closes them. */
 enum rlk_fork_gate {
 	RLK_GATE_LOOKUP, /* For getaddrinfo(), which may wait for the network. */
 	RLK_GATE_BRIEF,	 /* For calls that only compute, such as those of OpenSSL. */

@@ -1,4 +1,4 @@
-/* openssl.c - load the OpenSSL that the process has already, or else the system's.
+/* openssl.c - binds to the OpenSSL that the process has already loaded, or else to the system's.
  *
  * This is for Python's wheels, which should not contain a copy that gets no security fixes. The
  * library is never unloaded, and its symbols stay local. */
@@ -14,7 +14,7 @@
 struct rlk_openssl rlk_openssl;
 static bool loaded;
 
-/* Never a name without a version: macOS aborts a program that loads its libssl.dylib. */
+/* Every name has a version, because macOS aborts a program that loads its libssl.dylib. */
 #ifdef __APPLE__
 static const char *const names[] = {"libssl.3.dylib", "libssl.4.dylib", "libssl.1.1.dylib"};
 #else

@@ -28,8 +28,7 @@ static inline bool rlk_openssl_load(char *why, size_t size)
 
 _Static_assert(sizeof(long) == 8, "SSL_CTX_set_options() takes a long in 1.1, and 64 bits in 3");
 
-/* Returns false, and what to install in @why, if there is no usable OpenSSL. Any thread may call
- * it. */
+/* Returns false if there is no usable OpenSSL, with installation advice in @why. Thread-safe. */
 bool rlk_openssl_load(char *why, size_t size);
 
 /* clang-format off */

@@ -1,4 +1,4 @@
-/* socket.c - sockets as this system has them. */
+/* socket.c - the socket functions of redis/platform.h for POSIX systems. */
 #include "../redis/platform.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* socket_compat.h - the names that sockets have on macOS and FreeBSD. */
+/* socket_compat.h - fallbacks for socket constants that differ on macOS and FreeBSD. */
 #ifndef RLK_SYSTEM_SOCKET_COMPAT_H
 #define RLK_SYSTEM_SOCKET_COMPAT_H
 
@@ -7,7 +7,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-/* Where send() has no such flag, each socket is told: see socket.c. */
+/* Where send() lacks this flag, socket.c sets SO_NOSIGPIPE on each socket instead. */
 #ifndef MSG_NOSIGNAL
 #define MSG_NOSIGNAL 0
 #endif

@@ -1,5 +1,5 @@
-/* thread.c - a thread of the library's own. Signals are the program's, so the thread starts with
- * all of them blocked. */
+/* thread.c - starts the library's internal threads. Signals belong to the program, so these threads
+ * block all of them. */
 #include "thread.h"
 
 #include <signal.h>
@@ -14,7 +14,8 @@ int rlk_thread_start(pthread_t *thread, size_t stack, void *(*run)(void *), void
 		return failed;
 	}
 	if (stack != 0) {
-		(void)pthread_attr_setstacksize(&attr, stack); /* Else it has the default. */
+		/* On failure, the default applies. */
+		(void)pthread_attr_setstacksize(&attr, stack);
 	}
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);

@@ -1,5 +1,5 @@
-/* tls_files.c - the certificates and the key of the options: read when the client is opened, and
- * again before a new connection when they have changed.
+/* tls_files.c - reads the certificate and key files when the client is opened, and again before a
+ * new connection if they have changed.
  *
  * Certificates are renewed while programs run. A file may be read while it is being written, or
  * before its counterpart is, so a failure leaves the previous certificates in use. A file that
@@ -30,7 +30,7 @@
 
 /* ---- Reading a file -------------------------------------------------------------------------- */
 
-/* The functions that return a string return NULL, or what is wrong. */
+/* The functions that return a string return NULL on success, or else an error message. */
 
 static const char no_memory[] = "TLS: out of memory";
 static const char too_large[] = "larger than " RLK_TLS_FILE_MAX_TEXT;
@@ -82,10 +82,10 @@ static const char *read_bytes(const struct rlk_tls *tls, struct rlk_tls_file *fi
 	return no_memory;
 }
 
-/* If it @may_wait, a pipe that has a writer is read to its end, as for the shell's <(command). */
+/* With @may_wait, a pipe that has a writer is read to its end, as for the shell's <(command). */
 static const char *read_file(const struct rlk_tls *tls, struct rlk_tls_file *file, bool may_wait)
 {
-	const char *wrong;
+	const char *error;
 	int fd;
 
 	if (!file->regular && !may_wait) {
@@ -98,10 +98,10 @@ static const char *read_file(const struct rlk_tls *tls, struct rlk_tls_file *fil
 	if (fd < 0) {
 		return strerror(errno);
 	}
-	wrong = may_wait && fcntl(fd, F_SETFL, 0) != 0 ? strerror(errno)
+	error = may_wait && fcntl(fd, F_SETFL, 0) != 0 ? strerror(errno)
 						       : read_bytes(tls, file, fd);
 	close(fd);
-	return wrong;
+	return error;
 }
 
 /* Whether OpenSSL skips a byte order mark depends on its version, and on what precedes the mark in
@@ -119,9 +119,9 @@ static void blank_byte_order_marks(struct rlk_tls_file *file)
 	}
 }
 
-/* ---- Keeping up with changes ----------------------------------------------------------------- */
+/* ---- Reloading changed files ----------------------------------------------------------------- */
 
-static bool look(struct rlk_tls_file *file)
+static bool stat_file(struct rlk_tls_file *file)
 {
 	struct stat found;
 
@@ -144,21 +144,21 @@ static const char *refresh(struct rlk_tls *tls, struct rlk_tls_file *file)
 {
 	struct rlk_tls_file next = {.path = file->path};
 	bool first = file->bytes == NULL;
-	const char *wrong;
+	const char *error;
 
 	if (file->path == NULL || (!first && !file->regular)) {
 		return NULL;
 	}
-	if (!look(&next)) {
+	if (!stat_file(&next)) {
 		return strerror(errno);
 	}
 	if (!first && memcmp(&next.stamp, &file->stamp, sizeof next.stamp) == 0) {
 		return NULL;
 	}
-	wrong = read_file(tls, &next, first);
-	if (wrong != NULL) {
+	error = read_file(tls, &next, first);
+	if (error != NULL) {
 		free_bytes(tls, &next);
-		return wrong;
+		return error;
 	}
 	blank_byte_order_marks(&next);
 	free_bytes(tls, file);
@@ -177,13 +177,13 @@ static int out_of_memory(char *why, size_t size)
 static int refresh_all(struct rlk_tls *tls, char *why, size_t size)
 {
 	enum rlk_tls_files which;
-	const char *wrong;
+	const char *error;
 
 	for (which = 0; which < RLK_TLS_FILES; which++) {
-		wrong = refresh(tls, &tls->files[which]);
-		if (wrong != NULL) {
-			return wrong == no_memory ? out_of_memory(why, size)
-						  : rlk_tls_refuse(which, wrong, why, size);
+		error = refresh(tls, &tls->files[which]);
+		if (error != NULL) {
+			return error == no_memory ? out_of_memory(why, size)
+						  : rlk_tls_refuse(which, error, why, size);
 		}
 	}
 	return 0;
@@ -202,22 +202,22 @@ static int parse_all(struct rlk_tls *tls, char *why, size_t size)
 
 /* ---- What all connections share -------------------------------------------------------------- */
 
-/* A copy, from the root: the program may go to another directory. */
-static bool name(struct rlk_tls *tls, enum rlk_tls_files which, const char *path)
+/* Stores @path as an absolute path, because the program may change its working directory. */
+static bool store_path(struct rlk_tls *tls, enum rlk_tls_files which, const char *path)
 {
-	char here[DIR_MAX] = "";
+	char cwd[DIR_MAX] = "";
 	size_t size;
 
 	if (path == NULL) {
 		return true;
 	}
-	if (path[0] != '/' && path[0] != '\0' && getcwd(here, sizeof here - 1) != NULL) {
-		strcat(here, "/");
+	if (path[0] != '/' && path[0] != '\0' && getcwd(cwd, sizeof cwd - 1) != NULL) {
+		strcat(cwd, "/");
 	}
-	size = strlen(here) + strlen(path) + 1;
+	size = strlen(cwd) + strlen(path) + 1;
 	tls->files[which].path = tls->allocator->calloc(1, size, tls->allocator->data);
 	if (tls->files[which].path != NULL) {
-		snprintf(tls->files[which].path, size, "%s%s", here, path);
+		snprintf(tls->files[which].path, size, "%s%s", cwd, path);
 	}
 	return tls->files[which].path != NULL;
 }
@@ -246,9 +246,9 @@ int rlk_tls_open(struct rlk_tls *tls, const struct redlock_options *options, cha
 		return status;
 	}
 	tls->allocator = options->allocator;
-	if (!name(tls, RLK_TLS_CA, options->tls_ca_file) ||
-	    !name(tls, RLK_TLS_CERT, options->tls_cert_file) ||
-	    !name(tls, RLK_TLS_KEY, options->tls_key_file)) {
+	if (!store_path(tls, RLK_TLS_CA, options->tls_ca_file) ||
+	    !store_path(tls, RLK_TLS_CERT, options->tls_cert_file) ||
+	    !store_path(tls, RLK_TLS_KEY, options->tls_key_file)) {
 		return out_of_memory(why, size);
 	}
 	status = refresh_all(tls, why, size);
@@ -271,7 +271,7 @@ void rlk_tls_close(struct rlk_tls *tls)
 	int i;
 
 	if (tls->allocator == NULL) {
-		return; /* Not opened: there may be no OpenSSL to call. */
+		return; /* TLS was never opened, so OpenSSL may not be loaded. */
 	}
 	for (i = 0; i < RLK_TLS_FILES; i++) {
 		free_bytes(tls, &tls->files[i]);

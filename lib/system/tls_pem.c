@@ -6,7 +6,7 @@
 
 /* ---- One file -------------------------------------------------------------------------------- */
 
-/* The functions that return a string return NULL, or what is wrong. */
+/* The functions that return a string return NULL on success, or else an error message. */
 
 /* Without this, OpenSSL would ask for the passphrase at the terminal. */
 static int on_passphrase(char *out, int size, int writing, void *encrypted)
@@ -92,8 +92,8 @@ static int use_file(SSL_CTX *context, enum rlk_tls_files which, const struct rlk
 
 static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *why, size_t size)
 {
-	/* With the key first, OpenSSL accepts each file by itself, and a mismatch shows at the end.
-	 */
+	/* If the key is loaded before the certificate, OpenSSL accepts each file separately, and
+	 * the final check reports a mismatch. */
 	static const enum rlk_tls_files order[] = {RLK_TLS_CA, RLK_TLS_KEY, RLK_TLS_CERT};
 	int i, status = 0;
 
@@ -115,7 +115,7 @@ static int use_files(SSL_CTX *context, const struct rlk_tls_file *files, char *w
 	return status;
 }
 
-/* TLS 1.2 at least. OpenSSL's configuration, which is the machine's policy, may ask for more. */
+/* Requires TLS 1.2, unless the system's OpenSSL configuration requires a later version. */
 static bool require_version(SSL_CTX *context)
 {
 	return SSL_CTX_get_min_proto_version(context) >= TLS1_2_VERSION ||
@@ -130,7 +130,7 @@ int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, char *why,
 	if (next != NULL && require_version(next)) {
 		SSL_CTX_set_options(next, SSL_OP_NO_RENEGOTIATION);
 		SSL_CTX_set_mode(next, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-		SSL_CTX_set_read_ahead(next, 1); /* One system call for a record, not two. */
+		SSL_CTX_set_read_ahead(next, 1); /* Read a record in one system call, not two. */
 		rlk_tls_verify(next);
 		status = use_files(next, files, why, size);
 	}
@@ -139,7 +139,7 @@ int rlk_tls_load(SSL_CTX **context, const struct rlk_tls_file *files, char *why,
 		SSL_CTX_free(next);
 		return status;
 	}
-	SSL_CTX_free(*context); /* Connections keep what they need of it. */
+	SSL_CTX_free(*context); /* Open connections hold their own references. */
 	*context = next;
 	return 0;
 }

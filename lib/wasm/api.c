@@ -1,5 +1,5 @@
-/* api.c - what the program asks of the client: leases are in lease.c. Functions that return a
- * status have told why in errorText(). */
+/* api.c - the exported functions of the client. Those of leases are in lease.c. When a function
+ * returns an error status, errorText() returns the message. */
 #include "api.h"
 
 #include <stdlib.h>
@@ -13,8 +13,8 @@
 #include "host.h"
 #include "options.h"
 
-struct redlock_client *rlk_client_here;
-struct redlock_error rlk_error_now;
+struct redlock_client *rlk_wasm_client;
+struct redlock_error rlk_last_error;
 
 EXPORT(alloc) void *rlk_alloc(size_t size)
 {
@@ -28,7 +28,7 @@ EXPORT(release) void rlk_release(void *block)
 
 EXPORT(errorText) const char *rlk_error_text(void)
 {
-	return rlk_error_now.text;
+	return rlk_last_error.text;
 }
 
 EXPORT(statusName) const char *rlk_status_name(int status)
@@ -38,33 +38,33 @@ EXPORT(statusName) const char *rlk_status_name(int status)
 
 EXPORT(errorStatus) int rlk_error_status(void)
 {
-	return rlk_error_now.status;
+	return rlk_last_error.status;
 }
 
 /* ---- The client ------------------------------------------------------------------------------ */
 
-static void on_trace(struct redlock_client *traced, const char *line, void *data)
+static void on_trace(struct redlock_client *client, const char *line, void *data)
 {
-	(void)traced, (void)data;
+	(void)client, (void)data;
 	host_trace(line);
 }
 
-static void on_quorum(struct redlock_client *judging, int status,
+static void on_quorum(struct redlock_client *client, int status,
 		      const struct redlock_report *report, void *data)
 {
-	(void)judging, (void)data;
+	(void)client, (void)data;
 	rlk_notify(0, QUORUM, status, report);
 }
 
 #define SECRET_MAX 65536
 
-static int on_credentials(struct redlock_client *asking, const char *server,
+static int on_credentials(struct redlock_client *client, const char *server,
 			  struct redlock_credentials *credentials, void *data)
 {
 	char *text = calloc(2, SECRET_MAX);
 	int len, status;
 
-	(void)asking, (void)data;
+	(void)client, (void)data;
 	if (text == NULL) {
 		return REDLOCK_ENOMEM;
 	}
@@ -82,52 +82,52 @@ static void on_warning(const char *line, void *data)
 	host_notify(0, WARNING, 0, line, NULL);
 }
 
-static int open_nodes(const char *const *urls, size_t count, uint32_t question)
+static int open_nodes(const char *const *urls, size_t count, uint32_t request_id)
 {
-	int status = rlk_client_new(&rlk_client_here, rlk_loop(), urls, count,
+	int status = rlk_client_new(&rlk_wasm_client, rlk_loop(), urls, count,
 				    &rlk_wasm_options.client.options, rlk_wasm_options.client.tls,
-				    &rlk_error_now);
+				    &rlk_last_error);
 
-	(void)question;
+	(void)request_id;
 	if (status == 0) {
-		rlk_client_here->links.warnings.queue = on_warning;
+		rlk_wasm_client->links.warnings.queue = on_warning;
 	}
 	return status;
 }
 
-/* The program gives nodes to a new client and to a running one in the same way: @urls are @count of
- * them, each with its NUL; or a text with all of them, if @count is 0; or NULL, for those of the
- * machine. */
-typedef int use_nodes(const char *const *urls, size_t count, uint32_t question);
+/* Passes a list of nodes to a new client or to a running one. */
+typedef int use_nodes(const char *const *urls, size_t count, uint32_t request_id);
 
-static int with_text(const char *text, use_nodes *use, uint32_t question)
+static int with_text(const char *text, use_nodes *use, uint32_t request_id)
 {
 	struct redlock_nodes *nodes;
-	int status = redlock_nodes_parse(&nodes, text, &rlk_error_now);
+	int status = redlock_nodes_parse(&nodes, text, &rlk_last_error);
 
 	if (status == 0) {
-		status = use(nodes->urls, nodes->count, question);
+		status = use(nodes->urls, nodes->count, request_id);
 		free(nodes);
 	}
 	return status;
 }
 
-static int with_nodes(const char *urls, size_t count, use_nodes *use, uint32_t question)
+/* @urls contains @count NUL-terminated URLs, or one string that lists all of them if @count is 0.
+ * If @urls is NULL, the nodes come from the environment or the settings file. */
+static int with_nodes(const char *urls, size_t count, use_nodes *use, uint32_t request_id)
 {
-	/* Two lists with a "|" between them, and one URL more, which is refused. */
+	/* Fits two lists, the "|" between them, and an extra URL so that too many are rejected. */
 	const char *list[2 * REDLOCK_NODES_MAX + 2] = {0};
 	size_t i;
 
 	if (urls == NULL) {
-		return use(NULL, 0, question);
+		return use(NULL, 0, request_id);
 	}
 	if (count == 0) {
-		return with_text(urls, use, question);
+		return with_text(urls, use, request_id);
 	}
 	for (i = 0; i < count && i < sizeof list / sizeof *list; i++, urls += strlen(urls) + 1) {
 		list[i] = urls;
 	}
-	return use(list, i, question);
+	return use(list, i, request_id);
 }
 
 EXPORT(open) int rlk_open(const char *urls, size_t count)
@@ -140,122 +140,125 @@ EXPORT(open) int rlk_open(const char *urls, size_t count)
 	return with_nodes(urls, count, open_nodes, 0);
 }
 
-/* After open() has succeeded, and before any other call: a warning for the log, or NULL. */
+/* Returns a warning for the log, or NULL. Call it directly after a successful open(). */
 EXPORT(warning) const char *rlk_warning(void)
 {
-	return rlk_client_here->links.warnings.in_error ? rlk_error_now.text : NULL;
+	return rlk_wasm_client->links.warnings.in_error ? rlk_last_error.text : NULL;
 }
 
-/* Has a quorum been connected? */
+/* Returns whether a quorum has been connected. */
 EXPORT(isReady) int rlk_is_ready(void)
 {
-	return rlk_client_here != NULL && rlk_client_here->cluster.ready_us != RLK_NEVER;
+	return rlk_wasm_client != NULL && rlk_wasm_client->cluster.ready_us != RLK_NEVER;
 }
 
-static void on_closed(struct redlock_client *closed, int status, const void *unused, void *data)
+static void on_closed(struct redlock_client *client, int status, const void *unused, void *data)
 {
-	(void)closed, (void)unused, (void)data;
+	(void)client, (void)unused, (void)data;
 	host_notify(0, CLOSED, status, NULL, NULL);
 }
 
-/* All leases end at once, and are still to be dropped. */
+/* Closes the client, which terminates all leases immediately. The host must still drop() them. */
 EXPORT(close) void rlk_close(void)
 {
 	rlk_leases_revoke_adoptions();
-	redlock_client_close(rlk_client_here, on_closed, NULL);
+	redlock_client_close(rlk_wasm_client, on_closed, NULL);
 }
 
-static void on_drained(struct redlock_client *drained, int status, const void *unused,
-		       void *question)
+static void on_drained(struct redlock_client *client, int status, const void *unused,
+		       void *request_id)
 {
-	(void)drained, (void)unused;
-	rlk_notify((uint32_t)(uintptr_t)question, DRAINED, status, NULL);
+	(void)client, (void)unused;
+	rlk_notify((uint32_t)(uintptr_t)request_id, DRAINED, status, NULL);
 }
 
-/* The program is notified with the number @question, unless this returns an error. */
-EXPORT(drain) int rlk_drain(uint32_t question)
+/* Unless this returns an error, the host later receives DRAINED with @request_id. */
+EXPORT(drain) int rlk_drain(uint32_t request_id)
 {
-	int status = redlock_client_drain(rlk_client_here, on_drained, (void *)(uintptr_t)question);
+	int status =
+		redlock_client_drain(rlk_wasm_client, on_drained, (void *)(uintptr_t)request_id);
 
-	return rlk_error_of_status(&rlk_error_now, status);
+	return rlk_error_of_status(&rlk_last_error, status);
 }
 
-/* ---- Other nodes ----------------------------------------------------------------------------- */
+/* ---- Changing the nodes ---------------------------------------------------------------------- */
 
-static void on_changed(struct redlock_client *changed, int status,
-		       const struct redlock_report *report, void *question)
+static void on_changed(struct redlock_client *client, int status,
+		       const struct redlock_report *report, void *request_id)
 {
-	(void)changed, (void)report; /* Of the lists before, if it has failed. */
+	(void)client, (void)report; /* After a failure, the report describes the old lists. */
 	if (status == REDLOCK_ECANCELED) {
-		host_notify((uint32_t)(uintptr_t)question, CHANGED, status,
+		host_notify((uint32_t)(uintptr_t)request_id, CHANGED, status,
 			    "another list of servers was set before this one took effect", NULL);
 	} else {
-		rlk_notify((uint32_t)(uintptr_t)question, CHANGED, status, NULL);
+		rlk_notify((uint32_t)(uintptr_t)request_id, CHANGED, status, NULL);
 	}
 }
 
-static int change_nodes(const char *const *urls, size_t count, uint32_t question)
+static int change_nodes(const char *const *urls, size_t count, uint32_t request_id)
 {
-	return redlock_client_set_nodes(rlk_client_here, urls, count, on_changed,
-					(void *)(uintptr_t)question, &rlk_error_now);
+	return redlock_client_set_nodes(rlk_wasm_client, urls, count, on_changed,
+					(void *)(uintptr_t)request_id, &rlk_last_error);
 }
 
-/* Nodes are as for open(). The program is notified with the number @question when they count,
- * unless this returns an error. */
-EXPORT(setNodes) int rlk_set_nodes(const char *urls, size_t count, uint32_t question)
+/* Takes the nodes in the same form as open(). Unless this returns an error, the host receives
+ * CHANGED with @request_id when they take effect. */
+EXPORT(setNodes) int rlk_set_nodes(const char *urls, size_t count, uint32_t request_id)
 {
 	if (urls == NULL) {
 		rlk_environment_forget();
 	}
-	return with_nodes(urls, count, change_nodes, question);
+	return with_nodes(urls, count, change_nodes, request_id);
 }
 
-/* The program waits for them no longer: it is notified of what is in the way, and the client goes
- * on with the change. */
-EXPORT(leaveNodes) void rlk_leave_nodes(uint32_t question)
+/* Stops waiting for setNodes(). The host is notified of what is delaying the change, which
+ * continues in the background. */
+EXPORT(leaveNodes) void rlk_leave_nodes(uint32_t request_id)
 {
 	struct redlock_error why;
 
-	if (rlk_set_nodes_leave(rlk_client_here, (void *)(uintptr_t)question, &why)) {
-		host_notify(question, CHANGED, why.status, why.text, NULL);
+	if (rlk_set_nodes_leave(rlk_wasm_client, (void *)(uintptr_t)request_id, &why)) {
+		host_notify(request_id, CHANGED, why.status, why.text, NULL);
 	}
 }
 
-/* ---- Numbers --------------------------------------------------------------------------------- */
+/* ---- Metrics --------------------------------------------------------------------------------- */
 
-/* The caller frees it. */
+/* Returns the metrics as text, which the caller must free. */
 EXPORT(metrics) char *rlk_metrics(const char *label)
 {
-	size_t len = redlock_client_stats_text(rlk_client_here, label, NULL, 0);
+	size_t len = redlock_client_stats_text(rlk_wasm_client, label, NULL, 0);
 	char *text = malloc(len + 1);
 
 	if (text != NULL) {
-		redlock_client_stats_text(rlk_client_here, label, text, len + 1);
+		redlock_client_stats_text(rlk_wasm_client, label, text, len + 1);
 	}
 	return text;
 }
 
 /* ---- The holder of a lock -------------------------------------------------------------------- */
 
-static void on_peeked(struct redlock_client *asked, int status, const struct redlock_holder *holder,
-		      const struct redlock_report *report, void *question)
+static void on_peeked(struct redlock_client *client, int status,
+		      const struct redlock_holder *holder, const struct redlock_report *report,
+		      void *request_id)
 {
 	struct redlock_error why;
 	bool readers = holder != NULL && strcmp(holder->owner, REDLOCK_OWNER_READERS) == 0;
 
-	rlk_explain(&why, asked, NULL, 0, status, status == REDLOCK_ENOQUORUM ? report : NULL);
-	host_peeked((uint32_t)(uintptr_t)question, status, why.text, holder != NULL && holder->held,
+	rlk_explain(&why, client, NULL, 0, status, status == REDLOCK_ENOQUORUM ? report : NULL);
+	host_peeked((uint32_t)(uintptr_t)request_id, status, why.text,
+		    holder != NULL && holder->held,
 		    holder == NULL ? -1 : (double)holder->remaining_ms, readers);
 }
 
-/* The program is notified by host_peeked(@question), unless this returns an error. */
-EXPORT(peek) int rlk_ask(const char *name, size_t len, uint32_t question)
+/* Unless this returns an error, the result is passed to host_peeked() with @request_id. */
+EXPORT(peek) int rlk_ask(const char *name, size_t len, uint32_t request_id)
 {
-	int status =
-		redlock_peek_ex(rlk_client_here, name, len, on_peeked, (void *)(uintptr_t)question);
+	int status = redlock_peek_ex(rlk_wasm_client, name, len, on_peeked,
+				     (void *)(uintptr_t)request_id);
 
-	return status == REDLOCK_EINVAL ? rlk_error(&rlk_error_now, status,
+	return status == REDLOCK_EINVAL ? rlk_error(&rlk_last_error, status,
 						    "resource: expected 1 to %d bytes, got %zu",
 						    RLK_RESOURCE_MAX, len)
-					: rlk_error_of_status(&rlk_error_now, status);
+					: rlk_error_of_status(&rlk_last_error, status);
 }

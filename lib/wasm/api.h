@@ -1,45 +1,45 @@
-/* api.h - what the parts of the interface for the program share. */
+/* api.h - declarations shared by the files that implement the module's exports. */
 #ifndef RLK_WASM_API_H
 #define RLK_WASM_API_H
 
 #include "../client/client.h"
 
-/* For the program: these values stand in nodejs/client.js, too. */
+/* The Node.js and Go packages have copies of these two enums. */
 enum rlk_operation { ACQUIRE, EXTEND, RELEASE };
 enum rlk_notice {
-	/* Of a lease. */
+	/* Events of a lease. */
 	ACQUIRED,
 	EXTENDED,
 	RELEASED,
 	AT_RISK,
 	LOST,
-	WAITING, /* Also without the option onWaiting: see wait_log.c. */
-	/* Of the client. */
+	WAITING, /* wait_log.c also sends this for leases without the option onWaiting. */
+	/* Events of the client. */
 	CLOSED,
 	QUORUM,
-	DRAINED, /* The number is that of the question, here and below. */
-	CHANGED, /* Its nodes. */
+	DRAINED, /* drain() has finished. The number is its request ID. */
+	CHANGED, /* setNodes() has finished. The number is its request ID. */
 	WARNING, /* A line for the log; the number is 0. */
 };
 
-/* A *machine*, an instance of the WebAssembly module, has one client. */
-extern struct redlock_client *rlk_client_here;
-/* Why the last function that returned a status has failed. */
-extern struct redlock_error rlk_error_now;
+/* Each instance of the WebAssembly module has exactly one client. */
+extern struct redlock_client *rlk_wasm_client;
+/* The error of the last exported function that failed. */
+extern struct redlock_error rlk_last_error;
 
-/* Notify the program, also of why and what the servers have answered if something is wrong. @report
- * may be NULL. */
+/* Notifies the host of an event. For a failure or AT_RISK, it also passes the explanation and the
+ * servers' answers. @report may be NULL. */
 void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 		const struct redlock_report *report);
 
-/* Before the client is closed: give up unconfirmed adoptions, without deleting their keys. */
+/* Gives up unconfirmed adoptions without deleting their keys. Call it before closing the client. */
 void rlk_leases_revoke_adoptions(void);
 
-/* See loop.c. */
+/* These are defined in loop.c. */
 uv_loop_t *rlk_loop(void);
 double rlk_flush(void);
 
-/* The program may have changed the environment since it was read: read it again. */
+/* Discards libc's cached copy of the environment, which the program may have changed. */
 void rlk_environment_forget(void);
 
 #endif

@@ -1,17 +1,17 @@
 #!/bin/sh
-# build.sh HIREDIS_DIR OUT.wasm [names] - the library as a WebAssembly module, of its own sources, those of hiredis,
-# and what this folder has in place of the system. Needs Debian's clang, lld, wasi-libc and
-# libclang-rt-VERSION-dev-wasm32. The same sources and tools give the same bytes, in any folder.
+# build.sh HIREDIS_DIR OUT.wasm [names] - builds the library and hiredis as a WebAssembly module,
+# with lib/wasm in place of lib/system. Needs Debian's clang, lld, wasi-libc and
+# libclang-rt-VERSION-dev-wasm32. The same sources and tools give the same bytes in any directory.
 #
-# With "names", the module keeps the names of its functions, so that its translation to Go has them, too.
+# With "names", the module keeps its function names, so that its translation to Go has them too.
 set -eu
-export LC_ALL=C # The order of the files is that of the functions.
+export LC_ALL=C # The order of the files determines the order of the functions.
 hiredis=$(cd "$1" && pwd)
 out=$(realpath "$2")
 strip=--strip-all
 [ "${3:-}" != names ] || strip=--strip-debug
 cd "$(dirname "$0")/../.."
-# The same place each time: so ccache knows again what has not changed.
+# A fixed directory lets ccache reuse unchanged objects.
 objects=$out.parts
 rm -rf "$objects"
 mkdir -p "$objects/include"
@@ -28,7 +28,7 @@ launcher=$(command -v ccache || true)
 	done
 } >"$objects/sources"
 
-# shellcheck disable=SC2016 # For the shells that xargs starts.
+# shellcheck disable=SC2016 # The shells that xargs starts expand these variables.
 xargs -P "$(nproc)" -I{} sh -euc '
 	objects=$1 launcher=$2 source=$3
 	warnings=-Wall\ -Wextra\ -Werror

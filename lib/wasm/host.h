@@ -1,4 +1,5 @@
-/* host.h - what the program around the library does for it, where there is no system.
+/* host.h - the functions that the WebAssembly module imports in place of an operating system. The
+ * host is the code that runs the module, in the Node.js or Go package.
  *
  *   lib/lock, inspect, client, config, redis, core and text: the same everywhere
  *        | call libuv, hiredis, and the functions of redis/platform.h and redis/tls.h
@@ -6,13 +7,13 @@
  *   lib/system                    lib/wasm
  *   POSIX, OpenSSL                loop.c, net.c, resolve.c, system.c, tls.c
  *                                      | call these functions
- *                                 the program, such as nodejs/machine.js
+ *                                 the host, such as nodejs/machine.js
  *
- * So a host has sockets, names, TLS, a clock and random bytes, and no rule about locks. Texts end
- * with a NUL unless a length stands beside them. Files and the environment come by WASI.
+ * The host provides sockets, DNS, TLS, a clock and random bytes, but no locking logic. Strings are
+ * NUL-terminated unless a length is passed with them. WASI provides files and the environment.
  *
- * The program calls what is marked EXPORT. While a function of the host runs, it may call alloc()
- * and release() only, and it must not throw, but for host_fail(). */
+ * The host calls the functions marked EXPORT. An imported function may call only alloc() and
+ * release(), and none but host_fail() may throw. */
 #ifndef RLK_WASM_HOST_H
 #define RLK_WASM_HOST_H
 
@@ -24,11 +25,11 @@
 
 /* ---- Clock, random bytes, identity ----------------------------------------------------------- */
 
-/* Milliseconds of a clock that goes on while the machine is suspended, and that cannot be set. */
+/* Returns the milliseconds on a monotonic clock that keeps running during a system suspend. */
 HOST(clock) double host_clock(void);
-/* Milliseconds of Unix time. */
+/* Returns the Unix time in milliseconds. */
 HOST(wall) double host_wall(void);
-/* Returns false if there are none. */
+/* Returns false if no random bytes are available. */
 HOST(random) int host_random(void *bytes, size_t len);
 enum rlk_host_name { RLK_HOST_MACHINE, RLK_HOST_PROGRAM };
 HOST(name) void host_name(enum rlk_host_name which, char *name, size_t size);
@@ -37,72 +38,74 @@ HOST(process) int host_process(void);
 /* Returns whether the program runs on Windows, whose paths and permissions differ. */
 HOST(isWindows) int host_is_windows(void);
 
-/* ---- Sockets, which never block -------------------------------------------------------------- */
+/* ---- Non-blocking sockets -------------------------------------------------------------------- */
 
-/* A new socket for an address, or with the port 0 for a path. Returns its number. */
+/* Creates a socket, and returns its number. If @port is 0, @address is a Unix socket's path. */
 HOST(connect) int host_connect(const char *address, int port);
-/* Begin to connect. @server is what the URL names. If the program has to ask for its user and
- * password, it does so before it says that the socket is connected. */
+/* Starts to connect. @server is the address in the URL. If the host has to fetch credentials for
+ * that server, it does so before it reports the socket as connected. */
 HOST(begin) void host_begin(int socket, const char *server);
-/* Returns how many bytes, 0 at the end, -EAGAIN, or -EIO. */
+/* Returns the number of bytes read, 0 at the end of the stream, -EAGAIN, or -EIO. */
 HOST(read) int host_read(int socket, void *bytes, size_t size);
-/* Takes all of them. Returns 0, or -EIO. */
+/* Writes or buffers all of the bytes. Returns 0 or -EIO. */
 HOST(write) int host_write(int socket, const void *bytes, size_t len);
-/* Why the socket has failed. Returns an errno value of WASI, EIO if none fits, or 0 if the socket
- * has not failed. */
+/* Writes the reason for the socket's failure to @why. Returns a WASI errno value, EIO if none fits,
+ * or 0 if the socket has not failed. */
 HOST(fault) int host_fault(int socket, char *why, size_t size);
-/* These of UV_READABLE and UV_WRITABLE are waited for: see ready() in loop.c. */
+/* Sets the events for which the host calls ready(), as a mask of UV_READABLE and UV_WRITABLE. */
 HOST(watch) void host_watch(int socket, int events);
-/* For a connected socket: see rlk_socket_reset_on_close() in redis/platform.h. Closing it also
- * discards the bytes that the program has buffered. */
+/* Implements rlk_socket_reset_on_close() of redis/platform.h for a connected socket. Closing the
+ * socket then also discards the bytes that the host has buffered. */
 HOST(resetOnClose) void host_reset_on_close(int socket);
 HOST(close) void host_close(int socket);
-/* Look up a name: see resolved() in resolve.c. */
+/* Starts a DNS lookup. The host passes the result to found() and resolved() in resolve.c. */
 HOST(resolve) void host_resolve(const char *name, int id);
 
 /* ---- TLS ------------------------------------------------------------------------------------- */
 
-/* Read the files of the options, or NULL. A file with more than @file_max bytes is refused, now and
- * when it is read again. Returns false, and why. */
+/* Reads the TLS files, any of which may be NULL. A file with more than @file_max bytes is rejected,
+ * both now and when it is reloaded. Returns false on failure, with the reason in @why. */
 HOST(tlsOpen)
 int host_tls_open(const char *ca_file, const char *cert_file, const char *key_file, size_t file_max,
 		  char *why, size_t size);
-/* Before each tlsStart(): see rlk_tls_renew() in redis/tls.h, also for the result. */
+/* Implements rlk_tls_renew() of redis/tls.h, with the same result. It precedes each tlsStart(). */
 HOST(tlsRenew) int host_tls_renew(char *why, size_t size);
-/* Before tlsStart(): also accept a certificate for this host, unless the program has set a server
- * name or a check of its own. */
+/* Called before tlsStart() to accept a certificate for @name too. It has no effect if the program
+ * has set its own server name or certificate check. */
 HOST(tlsAllow) void host_tls_allow(int socket, const char *name);
-/* From now on, all bytes of this socket go through TLS with the server of this name. */
+/* Starts TLS with the server @name. All further bytes on the socket are encrypted. */
 HOST(tlsStart) void host_tls_start(int socket, const char *name);
-/* Is the handshake under way? */
+/* Returns whether the handshake is in progress. */
 HOST(tlsWaits) int host_tls_waits(int socket);
-/* Before close(): returns an enum rlk_tls_cause of redis/tls_failure.h, plus these flags. With
- * RLK_TLS_WRONG_NAME, @names gets the expected name and then those of the certificate, each with
- * its NUL. */
+/* Called before close(). Returns an enum rlk_tls_cause of redis/tls_failure.h, combined with these
+ * flags. With RLK_TLS_WRONG_NAME, @names receives the expected name followed by the names in the
+ * certificate, each NUL-terminated. */
 enum { RLK_HOST_TLS_IN_HANDSHAKE = 0x200, RLK_HOST_TLS_ASKED = 0x400 };
 HOST(tlsFailure) int host_tls_failure(int socket, char *names, size_t size);
 
-/* ---- What the program is notified of --------------------------------------------------------- */
+/* ---- Notifications --------------------------------------------------------------------------- */
 
-/* Says what a server has answered; it belongs to the next host_notify(). */
+/* Adds one server's answer to the next host_notify(). */
 HOST(answer)
 void host_answer(const char *address, const char *vote, double remaining_ms, const char *error);
-/* Says how many nodes of a list have agreed, and how many have to; likewise. */
+/* Adds the quorum of one list, and how many of its nodes agreed, to the next host_notify(). */
 HOST(list) void host_list(size_t node_count, size_t quorum, size_t agree);
-/* Something has happened to a lease, or to the client: see enum rlk_notice in api.h. The
- * program is notified when the call into the machine is over. Then the lease may be gone, and its
- * memory be that of another one: so the program has given it a number. For REDLOCK_ECANCELED,
- * @details is the part of @why about the nodes, to which the program may add its own reason. */
+/* Reports an event of a lease or of the client, from enum rlk_notice in api.h. The host delivers it
+ * after the current call into the module has returned. By then, the lease may have been freed and
+ * its address reused, so it is identified by a @number that the host has assigned. For
+ * REDLOCK_ECANCELED, @details is the part of @why about the nodes, to which the host may add its
+ * own reason. */
 HOST(notify)
 void host_notify(uint32_t number, int event, int status, const char *why, const char *details);
-/* The answer to peek(). @remaining_ms: below 0 if the lease never ends. */
+/* Delivers the result of peek(). @remaining_ms is negative if the lease never expires. */
 HOST(peeked)
-void host_peeked(uint32_t question, int status, const char *why, int held, double remaining_ms,
+void host_peeked(uint32_t request_id, int status, const char *why, int held, double remaining_ms,
 		 int readers);
 HOST(trace) void host_trace(const char *line);
-/* A fault in the library: the machine ends here. */
+/* Reports a bug in the library, and terminates this instance of the module. */
 HOST(fail) _Noreturn void host_fail(const char *why);
-/* User and password for a log-in, each with its NUL. Returns their length; or -1, and why. */
+/* Writes the user and the password for a login to @text, each NUL-terminated, and returns their
+ * total length. On failure, writes the reason instead and returns -1. */
 HOST(credentials) int host_credentials(const char *server, char *text, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* late.c - a turn of the loop that is late, because the program kept the host's thread busy. */
+/* late_turn.c - runs a turn of the loop that is late because the program kept the thread busy. */
 #include "../client/ports.h"
 #include "../core/late_turn.h"
 #include "../core/validity.h"
@@ -11,7 +11,7 @@
 EXPORT(lateTurn) double rlk_late_turn(double unread_ms, int overdue)
 {
 	uint64_t now_us = rlk_clock_us(), read_us = rlk_until(now_us, (uint64_t)(unread_ms * 1000));
-	struct rlk_cluster *cluster = &rlk_client_here->cluster;
+	struct rlk_cluster *cluster = &rlk_wasm_client->cluster;
 
 	/* The loop has no handles once the client is closed. */
 	if (rlk_loop()->check != NULL) {

@@ -27,15 +27,16 @@
 struct rlk_lease {
 	struct redlock_lock *lock;
 	uint32_t number;  /* Identifies the lease in notifications. */
-	uint64_t wait_ms; /* For the acquire. */
+	uint64_t wait_ms; /* How long the acquire may wait. */
 	unsigned pending; /* The number of operations whose callback is due. */
 	bool granted;	  /* It has been acquired or adopted. */
 	bool dropped;	  /* The host has called drop(), so the last callback frees it. */
-	bool on_waiting;  /* The program has set that option. If not, waiter is used. */
+	bool on_waiting;  /* The program has set onWaiting. Otherwise, wait_log.c uses waiter. */
 	struct rlk_waiter waiter;
-	int end_status;		      /* Why it is no longer held. */
-	char *loss_text;	      /* The explanation of LOST, or NULL. */
-	struct rlk_lease *next, **at; /* In the unconfirmed list; otherwise at is NULL. */
+	int end_status;	 /* Why it is no longer held. */
+	char *loss_text; /* The explanation of LOST, or NULL. */
+	/* Links in the unconfirmed list. at is NULL if the lease is not in it. */
+	struct rlk_lease *next, **at;
 };
 
 static struct rlk_lease *unconfirmed;
@@ -54,7 +55,7 @@ EXPORT(ending) int rlk_ending(const struct rlk_lease *lease)
 	if (!lease->granted || rlk_held(lease)) {
 		return 0;
 	}
-	rlk_cluster_deliver(&rlk_client_here->cluster);
+	rlk_cluster_deliver(&rlk_wasm_client->cluster);
 	return lease->end_status;
 }
 
@@ -90,7 +91,7 @@ void rlk_notify(uint32_t number, enum rlk_notice event, int status,
 
 		host_list(list->node_count, list->quorum, list->agree);
 	}
-	rlk_explain(&why, rlk_client_here, NULL, 0, status, report);
+	rlk_explain(&why, rlk_wasm_client, NULL, 0, status, report);
 	if (status == REDLOCK_ECANCELED) {
 		struct redlock_error details = {.status = status};
 
@@ -125,10 +126,11 @@ static void notify(struct rlk_lease *lease, enum rlk_notice event, int status,
 	if (event == LOST && lease->loss_text == NULL) {
 		struct redlock_error why;
 
-		rlk_explain(&why, rlk_client_here, NULL, 0, status, report);
+		rlk_explain(&why, rlk_wasm_client, NULL, 0, status, report);
 		lease->loss_text = strdup(why.text);
 	}
-	/* An AbortSignal or a context fires only once, so save it for a loss that is due. */
+	/* Skip AT_RISK if LOST is about to follow, because an AbortSignal or a context fires only
+	 * once. */
 	if (event != AT_RISK || rlk_held(lease)) {
 		rlk_notify(lease->number, event, status, report);
 	}
@@ -168,18 +170,19 @@ static int new_lock(struct rlk_lease *lease, const struct redlock_resource *name
 	struct redlock_lock_options *options = &rlk_wasm_options.lock.options;
 
 	if (options->shared && options->token != NULL) {
-		return rlk_error(&rlk_error_now, REDLOCK_EINVAL, "token: not for readers (shared)");
+		return rlk_error(&rlk_last_error, REDLOCK_EINVAL,
+				 "token: not for readers (shared)");
 	}
 	options->on_at_risk = on_at_risk;
 	options->on_lost = on_lost;
 	options->on_waiting = rlk_wasm_options.lock.on_waiting ? on_waiting : NULL;
 	options->data = lease;
-	options->error = &rlk_error_now;
-	return redlock_lock_new_all(&lease->lock, rlk_client_here, names, count, options);
+	options->error = &rlk_last_error;
+	return redlock_lock_new_all(&lease->lock, rlk_wasm_client, names, count, options);
 }
 
 /* @names is the concatenation of @count names, whose lengths are in @lens. Returns NULL on failure,
- * with the error in rlk_error_now. */
+ * with the error in rlk_last_error. */
 EXPORT(lease)
 struct rlk_lease *rlk_lease_new(uint32_t number, const char *names, const uint32_t *lens,
 				size_t count)
@@ -190,7 +193,7 @@ struct rlk_lease *rlk_lease_new(uint32_t number, const char *names, const uint32
 	int status;
 
 	if (lease == NULL) {
-		rlk_error_of_status(&rlk_error_now, REDLOCK_ENOMEM);
+		rlk_error_of_status(&rlk_last_error, REDLOCK_ENOMEM);
 		return NULL;
 	}
 	for (i = 0; i < count && i <= REDLOCK_RESOURCES_MAX; names += lens[i++]) {
@@ -224,12 +227,12 @@ static int refuse(struct rlk_lease *lease, int status)
 
 	if (status == REDLOCK_EEXPIRED && current != NULL) {
 		rlk_lock_check_expiry(&current->core);
-		rlk_cluster_deliver(&rlk_client_here->cluster);
+		rlk_cluster_deliver(&rlk_wasm_client->cluster);
 	}
-	return rlk_error(&rlk_error_now, status, "%s",
+	return rlk_error(&rlk_last_error, status, "%s",
 			 status == lease->end_status && lease->loss_text != NULL
 				 ? lease->loss_text
-				 : rlk_drain_strerror(rlk_client_here, status));
+				 : rlk_drain_strerror(rlk_wasm_client, status));
 }
 
 /* Start an operation. The host is notified of its result only if this returns 0. */
@@ -306,14 +309,15 @@ EXPORT(permit) int rlk_permit_number(const struct rlk_lease *lease)
 	return rlk_lock_slot(lease->lock);
 }
 
-/* For a host that keeps a copy of the token. If the program reads that copy, the host must call
- * token() before it starts the release. */
+/* Returns the token without marking it as disclosed, for a host that keeps a copy. If the program
+ * reads that copy, the host must call token() before it starts the release. */
 EXPORT(undisclosedToken) const char *rlk_token_to_copy(const struct rlk_lease *lease)
 {
 	return rlk_undisclosed_token(lease->lock, NULL);
 }
 
-/* Returns the token for the program, so that no later lease inherits it; NULL if not held. */
+/* Returns the token, or NULL if the lease is not held. This marks the token as disclosed to the
+ * program, so that no later lease inherits it. */
 EXPORT(token) const char *rlk_token(const struct rlk_lease *lease)
 {
 	return redlock_lock_token(lease->lock, NULL);

@@ -1,16 +1,17 @@
-/* loop.c - libuv's handles, on the loop of the program.
+/* loop.c - implements libuv's handles on the host's event loop. The host calls:
  *
- *   flush()        before the program waits: what has been asked for is sent
- *   ready(socket)  something to read, or room to write
- *   turn()         the answers are read: deadlines may come
- *   lateTurn()     the answers may be unread: see late.c
+ *   flush()        before it waits, to send the buffered commands
+ *   ready(socket)  when a socket is readable or writable
+ *   turn()         after reading the sockets, to run the timers that are due
+ *   lateTurn()     instead of turn() if replies may be unread (see late_turn.c)
  *
- * flush() and both turns return until when the program may sleep. */
+ * flush(), turn() and lateTurn() return the time until which the host may sleep. */
 #include <uv.h>
 
 #include "host.h"
 
-#define POLLS_MAX 256 /* REDLOCK_NODES_MAX, with three connections each, and those that close. */
+/* Enough for three connections to each of REDLOCK_NODES_MAX nodes, plus those that are closing. */
+#define POLLS_MAX 256
 
 static uv_poll_t *polls[POLLS_MAX];
 static uv_loop_t loop;
@@ -22,9 +23,9 @@ uv_loop_t *rlk_loop(void)
 
 /* ---- Handles --------------------------------------------------------------------------------- */
 
-int uv_prepare_init(uv_loop_t *on, uv_prepare_t *handle)
+int uv_prepare_init(uv_loop_t *owner, uv_prepare_t *handle)
 {
-	handle->loop = on;
+	handle->loop = owner;
 	return 0;
 }
 
@@ -35,9 +36,9 @@ int uv_prepare_start(uv_prepare_t *handle, uv_prepare_cb cb)
 	return 0;
 }
 
-int uv_check_init(uv_loop_t *on, uv_check_t *handle)
+int uv_check_init(uv_loop_t *owner, uv_check_t *handle)
 {
-	handle->loop = on;
+	handle->loop = owner;
 	return 0;
 }
 
@@ -48,11 +49,11 @@ int uv_check_start(uv_check_t *handle, uv_check_cb cb)
 	return 0;
 }
 
-int uv_timer_init(uv_loop_t *on, uv_timer_t *handle)
+int uv_timer_init(uv_loop_t *owner, uv_timer_t *handle)
 {
-	handle->loop = on;
+	handle->loop = owner;
 	handle->due_ms = -1;
-	on->timer = handle;
+	owner->timer = handle;
 	return 0;
 }
 
@@ -70,9 +71,9 @@ int uv_timer_stop(uv_timer_t *handle)
 	return 0;
 }
 
-int uv_idle_init(uv_loop_t *on, uv_idle_t *handle)
+int uv_idle_init(uv_loop_t *owner, uv_idle_t *handle)
 {
-	handle->loop = on;
+	handle->loop = owner;
 	return 0;
 }
 
@@ -89,17 +90,17 @@ int uv_idle_stop(uv_idle_t *handle)
 	return 0;
 }
 
-void uv_update_time(uv_loop_t *on)
+void uv_update_time(uv_loop_t *owner)
 {
-	(void)on; /* The clock is read for each timer. */
+	(void)owner; /* There is no cached time, because each timer reads the clock. */
 }
 
-int uv_poll_init_socket(uv_loop_t *on, uv_poll_t *handle, int fd)
+int uv_poll_init_socket(uv_loop_t *owner, uv_poll_t *handle, int fd)
 {
 	if (fd < 0 || fd >= POLLS_MAX) {
 		return -1;
 	}
-	handle->loop = on;
+	handle->loop = owner;
 	handle->fd = fd;
 	handle->events = 0;
 	polls[fd] = handle;
@@ -122,17 +123,17 @@ int uv_poll_stop(uv_poll_t *handle)
 
 void uv_close(uv_handle_t *handle, uv_close_cb cb)
 {
-	uv_loop_t *on = handle->loop;
+	uv_loop_t *owner = handle->loop;
 	int i;
 
-	if (handle == (uv_handle_t *)on->prepare) {
-		on->prepare = NULL;
-	} else if (handle == (uv_handle_t *)on->check) {
-		on->check = NULL;
-	} else if (handle == (uv_handle_t *)on->timer) {
-		on->timer = NULL;
-	} else if (handle == (uv_handle_t *)on->idle) {
-		on->idle = NULL;
+	if (handle == (uv_handle_t *)owner->prepare) {
+		owner->prepare = NULL;
+	} else if (handle == (uv_handle_t *)owner->check) {
+		owner->check = NULL;
+	} else if (handle == (uv_handle_t *)owner->timer) {
+		owner->timer = NULL;
+	} else if (handle == (uv_handle_t *)owner->idle) {
+		owner->idle = NULL;
 	}
 	for (i = 0; i < POLLS_MAX; i++) {
 		if ((uv_handle_t *)polls[i] == handle) {
@@ -140,13 +141,13 @@ void uv_close(uv_handle_t *handle, uv_close_cb cb)
 		}
 	}
 	handle->on_closed = cb;
-	handle->next_closing = on->closing;
-	on->closing = handle;
+	handle->next_closing = owner->closing;
+	owner->closing = handle;
 }
 
-/* ---- Its phases ------------------------------------------------------------------------------ */
+/* ---- Phases of the loop ---------------------------------------------------------------------- */
 
-/* Returns whether the library has waited for that. */
+/* Returns whether the library was waiting for any of @events. */
 EXPORT(ready) int rlk_ready(int fd, int events)
 {
 	uv_poll_t *poll = fd < POLLS_MAX ? polls[fd] : NULL;
@@ -159,7 +160,7 @@ EXPORT(ready) int rlk_ready(int fd, int events)
 	return 1;
 }
 
-/* Returns when the next turn is due; -1: none is. */
+/* Runs the close callbacks. Returns the time at which the next turn is due, or -1 if none is. */
 static double end_phase(void)
 {
 	uv_handle_t *handle, *next;

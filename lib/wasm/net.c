@@ -1,4 +1,4 @@
-/* net.c - what hiredis does with sockets, on those of the program. */
+/* net.c - the socket functions of hiredis and redis/platform.h, on top of the host's sockets. */
 #include <errno.h>
 #include <hiredis/hiredis.h>
 #include <hiredis/net.h>
@@ -8,7 +8,7 @@
 #include "../redis/platform.h"
 #include "host.h"
 
-/* There is one hiredis in here. */
+/* hiredis is linked into the module, so its version always matches. */
 bool rlk_hiredis_version_matches(const redisAsyncContext *ac, char *why, size_t size)
 {
 	(void)ac, (void)why, (void)size;
@@ -35,9 +35,10 @@ void rlk_socket_disconnect(int fd)
 	(void)fd;
 }
 
-/* ---- Bytes ----------------------------------------------------------------------------------- */
+/* ---- Reading and writing --------------------------------------------------------------------- */
 
-/* A write also fails once the server has closed the connection, which is no fault to the host. */
+/* A write also fails after the server has closed the connection. The host reports no error for
+ * that, so EPIPE is used. */
 static void set_errno(int fd, char *why, size_t size)
 {
 	int error = host_fault(fd, why, size);
@@ -89,7 +90,9 @@ static int begin(redisContext *c, enum redisConnectionType type, const char *add
 {
 	c->connection_type = type;
 	c->fd = host_connect(address, port);
-	c->flags |= REDIS_CONNECTED; /* hiredis takes this back, and asks when it is so. */
+	/* hiredis clears this flag for an asynchronous context, and later calls
+	 * redisCheckConnectDone(). */
+	c->flags |= REDIS_CONNECTED;
 	return REDIS_OK;
 }
 
@@ -135,7 +138,7 @@ void redisNetClose(redisContext *c)
 	}
 }
 
-/* ---- What hiredis can do, and the library does not ask for ----------------------------------- */
+/* ---- Stubs for hiredis features that the library does not use -------------------------------- */
 
 int redisContextSetTimeout(redisContext *c, const struct timeval timeout)
 {

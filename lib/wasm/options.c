@@ -1,9 +1,9 @@
 /* options.c - the options of clients and locks, by their names in JavaScript. Those of a client
  * come from text/options.def.
  *
- * The program asks for the names once. It then begins with begin(), which sets all to their
- * defaults, and sets what it has been given. Texts stay where they are until the client or lock is
- * made. */
+ * The host queries the names once. For each client or lock, it calls begin(), which resets all
+ * options to their defaults, and then sets those that the program has given. Strings are not
+ * copied, so they must remain valid until the client or lock has been created. */
 #include "options.h"
 
 #include <math.h>
@@ -19,7 +19,7 @@ enum kind {
 	TEXT,
 	WORD,
 	FUNCTION,
-	/* For each enum rlk_option_kind. */
+	/* These map each enum rlk_option_kind to one of the kinds above. */
 	FOR_NUMBER = NUMBER,
 	FOR_MS = NUMBER,
 	FOR_POSITIVE_MS = POSITIVE,
@@ -38,7 +38,7 @@ enum kind {
 
 struct rlk_wasm_options rlk_wasm_options;
 
-/* The first rows have the numbers of enum rlk_option_id. */
+/* The first rows are indexed by enum rlk_option_id. */
 static const struct member {
 	const char *name;
 	enum kind kind;
@@ -52,7 +52,7 @@ static const struct member {
 	MEMBER("credentials", FUNCTION, client.credentials),
 	MEMBER("trace", FUNCTION, client.trace),
 	MEMBER("onQuorum", FUNCTION, client.on_quorum),
-	/* Of a lock. */
+	/* The options of a lock. */
 	MEMBER("wait", NUMBER, lock.wait_ms),
 	MEMBER("ttl", POSITIVE, lock.options.ttl_ms),
 	MEMBER("atRisk", POSITIVE, lock.options.at_risk_ms),
@@ -69,7 +69,7 @@ static const struct member {
 #define MEMBERS (sizeof members / sizeof *members)
 #define MEMBER_TLS RLK_OPTION_COUNT
 
-/* The name of an option; "" behind the last one. */
+/* Returns the name of an option, or "" if @which is past the last one. */
 EXPORT(optionName) const char *rlk_option_name(size_t which)
 {
 	return which < MEMBERS ? members[which].name : "";
@@ -88,7 +88,7 @@ EXPORT(begin) void rlk_options_begin(void)
 	rlk_wasm_options.lock.wait_ms = REDLOCK_WAIT_FOREVER;
 }
 
-/* ---- Values: each returns NULL, or what is expected ----------------------------------------- */
+/* ---- Setters, which return NULL or a description of the expected value ----------------------- */
 
 static const char *expected(const struct member *member)
 {
@@ -108,7 +108,7 @@ static const char *expected(const struct member *member)
 	}
 }
 
-/* Of an option that has a value of another type. */
+/* Describes the expected value, for a host that was given a value of another type. */
 EXPORT(expected) const char *rlk_option_expected(size_t which)
 {
 	return expected(&members[which]);
@@ -134,8 +134,8 @@ EXPORT(setText) const char *rlk_option_set_text(size_t which, const char *text, 
 	return NULL;
 }
 
-/* Infinity is the default of what can have no end. */
-static bool has_no_end(const struct member *member)
+/* Returns true for the options that accept Infinity, which is also their default. */
+static bool accepts_infinity(const struct member *member)
 {
 	return member->at == offsetof(struct rlk_wasm_options, lock.wait_ms) ||
 	       member->at == offsetof(struct rlk_wasm_options, lock.options.quorum_wait_ms) ||
@@ -145,20 +145,19 @@ static bool has_no_end(const struct member *member)
 EXPORT(setNumber) const char *rlk_option_set_number(size_t which, double value)
 {
 	const struct member *member = &members[which];
-	double most = member->size == sizeof(uint64_t) ? 9007199254740991 : UINT32_MAX;
-	uint64_t number = value >= 0 && value <= most ? (uint64_t)value : 0;
+	double max = member->size == sizeof(uint64_t) ? 9007199254740991 : UINT32_MAX;
+	uint64_t number = value >= 0 && value <= max ? (uint64_t)value : 0;
 
 	if (member->kind != NUMBER && member->kind != POSITIVE) {
 		return expected(member);
 	}
-	if (value == INFINITY && has_no_end(member)) {
+	if (value == INFINITY && accepts_infinity(member)) {
 		return NULL;
 	}
 	if ((double)number != value || (number == 0 && member->kind == POSITIVE)) {
-		return value > most ? "a smaller number" : expected(member);
+		return value > max ? "a smaller number" : expected(member);
 	}
-	memcpy((char *)&rlk_wasm_options + member->at, &number,
-	       member->size); /* Low bytes first. */
+	memcpy((char *)&rlk_wasm_options + member->at, &number, member->size); /* Little-endian. */
 	return NULL;
 }
 
@@ -176,7 +175,7 @@ EXPORT(setFlag) const char *rlk_option_set_flag(size_t which, int value)
 	return set_bool(&members[which], FLAG, value != 0);
 }
 
-/* The program keeps the function: it is called when the library calls the host. */
+/* Records that a callback is set. The host keeps the function, and calls it for the library. */
 EXPORT(setFunction) const char *rlk_option_set_function(size_t which)
 {
 	return set_bool(&members[which], FUNCTION, true);
@@ -195,7 +194,7 @@ static int find_subject(const char *message, const char **reason)
 	return *reason != NULL ? MEMBER_TLS : -1;
 }
 
-/* The number of the client's option that errorText() or warning() is about, or -1. */
+/* Returns the index of the client option that errorText() or warning() is about, or -1. */
 EXPORT(messageOption) int rlk_message_option(const char *message)
 {
 	const char *reason;
@@ -203,7 +202,7 @@ EXPORT(messageOption) int rlk_message_option(const char *message)
 	return find_subject(message, &reason);
 }
 
-/* A message about an option, without the name of the option. */
+/* Returns a message about an option without the option's name. */
 EXPORT(messageReason) const char *rlk_message_reason(const char *message)
 {
 	const char *reason;

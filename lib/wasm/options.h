@@ -1,4 +1,4 @@
-/* options.h - the options that the program sets, one by one, before it makes a client or a lock. */
+/* options.h - the options that the host sets, one by one, before it creates a client or a lock. */
 #ifndef RLK_WASM_OPTIONS_H
 #define RLK_WASM_OPTIONS_H
 
@@ -7,8 +7,8 @@
 struct rlk_wasm_options {
 	struct {
 		struct redlock_options options;
-		bool credentials, trace, on_quorum; /* The program has given a function. */
-		bool tls; /* It has given a configuration for its own TLS. */
+		bool credentials, trace, on_quorum; /* Which callbacks the program has set. */
+		bool tls; /* The program has supplied its own TLS configuration. */
 	} client;
 	struct {
 		struct redlock_lock_options options;

@@ -1,4 +1,4 @@
-/* resolve.c - names, which the program looks up. */
+/* resolve.c - DNS lookups, which the host performs. */
 #include "../redis/platform.h"
 
 #include <arpa/inet.h>
@@ -13,7 +13,7 @@
 #include "host.h"
 
 struct rlk_resolver {
-	uv_handle_t handle; /* First. */
+	uv_handle_t handle; /* Must be the first member. */
 	struct rlk_ios *ios;
 	void (*answered)(void *data);
 	void *data;
@@ -21,7 +21,7 @@ struct rlk_resolver {
 
 struct rlk_lookup {
 	struct rlk_resolver *resolver;
-	bool over, dropped; /* The side that sets the second one frees it. */
+	bool finished, dropped; /* The lookup is freed when both have happened. */
 	struct rlk_found found;
 };
 
@@ -72,7 +72,7 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 	}
 	if (!rlk_idna(host, name, sizeof name)) {
 		free(lookup);
-		return ENAMETOOLONG; /* It is UTF-8: see url.c. */
+		return ENAMETOOLONG; /* The URL parser has already rejected invalid UTF-8. */
 	}
 	lookup->resolver = resolver;
 	host_resolve(name, (int)(intptr_t)lookup);
@@ -80,7 +80,7 @@ int rlk_lookup_start(struct rlk_lookup **out, struct rlk_resolver *resolver, con
 	return 0;
 }
 
-/* The program calls found() for each address, and then resolved(), with @why if there was none. */
+/* The host calls found() for each address, and then resolved(), with @why if there was none. */
 EXPORT(found) void rlk_found(struct rlk_lookup *lookup, const char *address)
 {
 	struct rlk_found *found = &lookup->found;
@@ -102,18 +102,18 @@ EXPORT(resolved) void rlk_resolved(struct rlk_lookup *lookup, const char *why, i
 		snprintf(lookup->found.why, sizeof lookup->found.why, "%s", why);
 		lookup->found.no_name = no_name != 0;
 	}
-	lookup->over = true;
+	lookup->finished = true;
 	resolver->answered(resolver->data);
 }
 
 const struct rlk_found *rlk_lookup_found(const struct rlk_lookup *lookup)
 {
-	return lookup->over ? &lookup->found : NULL;
+	return lookup->finished ? &lookup->found : NULL;
 }
 
 void rlk_lookup_drop(struct rlk_lookup *lookup)
 {
-	if (lookup != NULL && lookup->over) {
+	if (lookup != NULL && lookup->finished) {
 		free(lookup);
 	} else if (lookup != NULL) {
 		lookup->dropped = true;

@@ -1,4 +1,4 @@
-/* system.c - what WASI has no function for, or a slower one. */
+/* system.c - system functions that WASI lacks, or implements more slowly than the host. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -48,7 +48,7 @@ bool rlk_is_windows(void)
 	return host_is_windows() != 0;
 }
 
-/* libc reads it once, into one block with all texts, and one that points to them. */
+/* libc caches the environment in two allocations: the strings, and the array of pointers. */
 void rlk_environment_forget(void)
 {
 	char **all = __wasilibc_get_environ(), *texts = all[0];
@@ -60,7 +60,7 @@ void rlk_environment_forget(void)
 	}
 }
 
-/* ---- No machine is ever forked --------------------------------------------------------------- */
+/* ---- Fork detection, which the module does not need ------------------------------------------ */
 
 void rlk_process_note(struct rlk_process *process)
 {
@@ -87,7 +87,7 @@ uid_t geteuid(void)
 	return (uid_t)host_user();
 }
 
-/* The program has the rights of its user, and no others. */
+/* The program is treated as not setuid, so the real and effective IDs are equal. */
 uid_t getuid(void)
 {
 	return geteuid();
@@ -103,7 +103,7 @@ gid_t getegid(void)
 	return 0;
 }
 
-/* An assertion ends this machine, not the program. */
+/* A failed assertion terminates this instance of the module, but not the program. */
 _Noreturn void __assert_fail(const char *what, const char *file, int line, const char *function)
 {
 	char text[256];

@@ -1,4 +1,4 @@
-/* tls.c - TLS, which the program does: bytes go through the socket as they are. */
+/* tls.c - delegates TLS to the host, so the module reads and writes plaintext. */
 #include "../redis/tls.h"
 
 #include <hiredis/net.h>
@@ -65,7 +65,7 @@ void rlk_tls_end(struct rlk_tls_peer *peer)
 	if (peer->hosts.dialed == NULL) {
 		return;
 	}
-	/* The last byte stays NUL, and ends the list. */
+	/* The last byte stays NUL, and terminates the list. */
 	found = host_tls_failure(peer->socket, names, sizeof names - 1);
 	failure->cause = found & ~(RLK_HOST_TLS_IN_HANDSHAKE | RLK_HOST_TLS_ASKED);
 	failure->in_handshake = (found & RLK_HOST_TLS_IN_HANDSHAKE) != 0;

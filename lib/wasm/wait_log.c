@@ -1,8 +1,9 @@
-/* wait_log.c - why locks wait, for the log of the program.
+/* wait_log.c - reports why locks are waiting, for the program's log.
  *
- * A lock with onWaiting is notified once a second. Doing that for all other locks would cost a
- * crowd of them an event and an error each. So the host gets one WAITING a second for all of them
- * together: of a lock that waits for servers, or else of the one that has waited longest. */
+ * A lock with onWaiting is notified once a second. Doing that for all other locks would cost an
+ * event and an error object each, and there may be many. So the host gets one WAITING per second
+ * for all of them. It describes a lock that is waiting for servers, or else the lock that has
+ * waited longest. */
 #include "wait_log.h"
 
 #include "../client/ports.h"
@@ -11,8 +12,9 @@
 #include "api.h"
 
 #define TICK_US 1000000
-/* Shorter waits are not reported. They are measured in ticks and not by the clock: a program that
- * was busy has had no chance to connect. The restart guard is certain, so it is reported sooner. */
+/* Shorter waits are not reported. They are measured in ticks rather than by the clock, because a
+ * busy program has had no chance to connect. A wait for the restart guard is unambiguous, so it is
+ * reported sooner. */
 #define GUARD_TICKS 2
 #define OTHER_TICKS 3
 
@@ -55,7 +57,7 @@ static void on_timer(struct rlk_timer *fired, uint64_t now_us)
 	int status;
 
 	ticks++;
-	rlk_timer_set(&rlk_client_here->cluster.timers, fired, now_us + TICK_US);
+	rlk_timer_set(&rlk_wasm_client->cluster.timers, fired, now_us + TICK_US);
 	for (each = waiters; each != NULL; each = each->next) {
 		status = why_it_waits(each, &report);
 		if (status == REDLOCK_EHELD) {
@@ -74,7 +76,7 @@ void rlk_waiter_add(struct rlk_waiter *waiter)
 {
 	waiter->since = ticks;
 	if (waiters == NULL) {
-		rlk_timer_set(&rlk_client_here->cluster.timers, &timer, rlk_clock_us() + TICK_US);
+		rlk_timer_set(&rlk_wasm_client->cluster.timers, &timer, rlk_clock_us() + TICK_US);
 	}
 	RLK_LIST_ADD(waiters, waiter);
 }
@@ -87,6 +89,6 @@ void rlk_waiter_remove(struct rlk_waiter *waiter)
 	RLK_LIST_REMOVE(waiter);
 	waiter->at = NULL;
 	if (waiters == NULL) {
-		rlk_timer_stop(&rlk_client_here->cluster.timers, &timer);
+		rlk_timer_stop(&rlk_wasm_client->cluster.timers, &timer);
 	}
 }

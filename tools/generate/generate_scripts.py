@@ -45,7 +45,7 @@ def read(name: str) -> str:
 
 
 def constant(name: str) -> str:
-    """The value of a C macro, as a Lua string."""
+    """Return the value of a C macro as a Lua string."""
     (value,) = re.findall(rf'^#define {name} "(.*)"$', read(CONSTANTS[name]), re.MULTILINE)
     return f"'{value}'"
 
@@ -55,7 +55,7 @@ def is_code(line: str) -> bool:
 
 
 def expand(path: pathlib.Path, macros: Dict[str, str]) -> Iterator[str]:
-    """The lines of a file, comments included, after its directives have been carried out."""
+    """Yield the lines of a file, comments included, with its directives expanded."""
     unindents = False
     for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
         where, text = f"{path.relative_to(ROOT)}:{number}", line.strip()
@@ -87,7 +87,7 @@ def expanded_scripts() -> Dict[str, str]:
 
 
 def scripts() -> Dict[str, str]:
-    """The text that is sent for each script, by name."""
+    """Return the text that is sent for each script, by name."""
     return {
         name: re.sub(r" *--\\\n *", " ", "\n".join(filter(is_code, text.splitlines())))
         for name, text in expanded_scripts().items()
@@ -99,7 +99,10 @@ def digest(text: str) -> str:
 
 
 def permissions(text: str) -> Dict[int, str]:
-    """What each line needs. A refused pcall() does not end the script, so it is not listed."""
+    """Return the ACL permissions that each line needs, by line number.
+
+    A denied pcall() does not abort the script, so it is not listed.
+    """
     return {
         number: " or ".join(f"+{command.lower()}" for command in dict.fromkeys(commands))
         for number, line in enumerate(text.splitlines(), 1)

@@ -27,8 +27,8 @@ static bool is_unreached(enum redlock_node_error code)
 	       code == REDLOCK_NODE_ERROR_NO_ANSWER || code == REDLOCK_NODE_ERROR_RESOLVE;
 }
 
-/* Might another host or port help? The next steps for these codes assume that the URL has the
- * address, so they are wrong for one that the group has announced. */
+/* Returns true if another host or port might avoid the error. The advice for these codes assumes
+ * that the address is in the URL, so it is wrong for an address that the group has announced. */
 static bool is_about_address(enum redlock_node_error code)
 {
 	return is_unreached(code) || code == REDLOCK_NODE_ERROR_NO_TLS ||
@@ -60,7 +60,7 @@ void rlk_group_name_master(const struct rlk_url *url, struct rlk_node_error *why
 
 /* ---- Why there is no master ------------------------------------------------------------------ */
 
-/* Does it fail like a server that is down or gone, and not like one that is misconfigured? */
+/* Returns true if the witness appears to be down or removed, rather than misconfigured. */
 static bool is_absent(const struct rlk_witness *witness)
 {
 	enum redlock_node_error code = witness->error.code;
@@ -69,7 +69,7 @@ static bool is_absent(const struct rlk_witness *witness)
 	       (witness->member.down && is_about_address(code));
 }
 
-/* The failed witness whose error says most, or NULL. */
+/* Returns the failed witness with the most informative error, or NULL. */
 static const struct rlk_witness *find_failed(const struct rlk_witnesses *all)
 {
 	const struct rlk_witness *found = NULL;
@@ -98,7 +98,7 @@ static void add_witness(struct rlk_node_error *why, const struct rlk_witness *fa
 
 /* The witnesses that answer, but do not name a given master. */
 struct dissent {
-	unsigned other; /* They name another one, or another epoch. */
+	unsigned other; /* They name another master or epoch. */
 	unsigned none;	/* They know no owner of the slot. */
 };
 
@@ -156,7 +156,7 @@ void rlk_group_explain(const struct rlk_group *group, unsigned voter, struct rlk
 				   ((const struct rlk_group_link *)group)->view.slots[voter],
 				   dissent.none, all->total, name);
 	} else if (failed != NULL && (all->answers == 0 || !is_absent(failed))) {
-		/* The advice for that witness is the one that helps. */
+		/* Use the witness's error code, so that the user gets the advice for it. */
 		rlk_node_error_set(why, failed->error.code, "cannot ask %s %s",
 				   all->answers == 0 ? "the" : "enough", name);
 		add_witness(why, failed);

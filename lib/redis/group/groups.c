@@ -1,5 +1,5 @@
-/* groups.c - the groups of a client, from their URLs to the core's groups. The three voters of a
- * Cluster share one group, and with it the connections to the witnesses. */
+/* groups.c - creates the core's groups from a client's URLs. The three voters of a Cluster share
+ * one group, and therefore the connections to the witnesses. */
 #include "groups.h"
 
 #include <string.h>

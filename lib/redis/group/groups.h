@@ -6,10 +6,10 @@
 
 struct rlk_link;
 
-/* Creates or updates the groups that @urls name, before their nodes are added. Returns false
- * without memory. */
+/* Creates or updates the groups that @urls name, before their nodes are added. Returns false if out
+ * of memory. */
 bool rlk_groups_open(struct rlk_links *all, const struct rlk_url *urls, unsigned count);
-/* The core's port that prepares a node. */
+/* Implements prepare() in core/ports.h, by attaching a new node to its group, if it has one. */
 void rlk_groups_prepare(struct rlk_link *link);
 /* Calls @visit for each witness. */
 void rlk_groups_visit(struct rlk_links *all, void (*visit)(struct rlk_witness_link *link));

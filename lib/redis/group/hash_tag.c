@@ -1,6 +1,6 @@
 /* hash_tag.c - keeps all keys of a node in one slot of a Redis Cluster.
  *
- * The restart guard speaks only for keys that move together with the incarnation key, and a script
+ * The restart guard protects only keys that move together with the incarnation key, and a script
  * may use only one slot. Unless the key format has a tag of its own, the library inserts one. It
  * follows the format's prefix, so that an ACL pattern such as ~app:* still matches. */
 #include "hash_tag.h"
@@ -11,10 +11,10 @@
 #include "../../core/parts.h"
 
 #define SLOTS 16384
-/* Room for the usual names, so that a client without memory can still release. */
+/* Spare capacity for typical names, so that a client that is out of memory can still release. */
 #define RESERVE_BYTES 1024
 
-/* One in each third of the slots, so that a Cluster of three equal shards has one on each. */
+/* The tags hash to different thirds of the slots, so each of three equal shards gets one. */
 static const char *const tags[] = {"{redlock}", "{redlock2}", "{redlock3}"};
 
 size_t rlk_key_format_prefix_len(const char *format)

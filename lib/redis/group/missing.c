@@ -39,11 +39,12 @@ static struct rlk_missing reported_by(const struct rlk_witnesses *all,
 	return found;
 }
 
-/* A dead witness counts for as long as any other remembers it, so the longest report is used. A
- * stranger may be at the address of a former member, and has a warning of its own. */
+/* A dead witness counts for as long as any other remembers it, so the longest list of dead
+ * witnesses is used. A stranger, which belongs to another group, may have the address of a former
+ * member, and gets a separate warning. */
 struct rlk_missing rlk_group_find_missing(const struct rlk_witnesses *all)
 {
-	struct rlk_missing most = {0}, found;
+	struct rlk_missing longest = {0}, found;
 	unsigned i, answering = 0;
 
 	for (i = 0; i < all->count; i++) {
@@ -51,13 +52,14 @@ struct rlk_missing rlk_group_find_missing(const struct rlk_witnesses *all)
 
 		answering += rlk_witness_answers(witness);
 		if (rlk_witness_answers(witness) && !witness->stranger &&
-		    witness->said.down > most.down) {
+		    witness->said.down > longest.down) {
 			found = reported_by(all, &witness->said);
-			most = found.down > most.down ? found : most;
+			longest = found.down > longest.down ? found : longest;
 		}
 	}
-	most.count = all->total > answering + most.down ? all->total - answering : most.down;
-	return most;
+	longest.count =
+		all->total > answering + longest.down ? all->total - answering : longest.down;
+	return longest;
 }
 
 /* The warning is repeated when the advice changes. */

@@ -9,12 +9,12 @@
 struct rlk_missing {
 	unsigned count;
 	unsigned down;			  /* How many of them the group itself reports as down. */
-	char down_ids[RLK_DOWN_IDS_SIZE]; /* Of the first ones, separated by spaces. */
+	char down_ids[RLK_DOWN_IDS_SIZE]; /* The first few of their IDs, separated by spaces. */
 };
 
 struct rlk_missing rlk_group_find_missing(const struct rlk_witnesses *all);
 
-/* The core's port. */
+/* Implements warn() of struct rlk_group_ports. */
 void rlk_group_warn(const struct rlk_group *group, unsigned missing);
 
 #endif

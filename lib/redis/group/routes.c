@@ -35,7 +35,7 @@ static enum rlk_route find_as_witness(const struct rlk_witnesses *all,
 			*address = witness->member.address;
 			return RLK_ROUTE_KNOWN;
 		}
-		/* The others can confirm a master before its own first answer arrives. */
+		/* Other witnesses can confirm a master before its own first answer arrives. */
 		if (witness->busy && witness->failures == 0 && witness->member.id[0] == '\0') {
 			route = RLK_ROUTE_PENDING;
 		}

@@ -22,7 +22,7 @@
 
 /* ---- The login ------------------------------------------------------------------------------- */
 
-static void go_on(struct rlk_link *link)
+static void continue_login(struct rlk_link *link)
 {
 	if (link->login.term_us != 0 && link->login.replies_due == 0) {
 		link->login.after_term(link);
@@ -57,7 +57,7 @@ static void on_nodes(redisAsyncContext *ac, void *r, void *data)
 		rlk_link_fail(link, REDLOCK_NODE_ERROR_OTHER,
 			      "the Cluster does not agree on this master yet");
 	} else {
-		go_on(link);
+		continue_login(link);
 	}
 }
 
@@ -92,11 +92,11 @@ static void on_written(redisAsyncContext *ac, void *r, void *data)
 		rlk_link_unexpected(link, "the term script");
 	} else {
 		link->login.term_admitted = admitted == 1;
-		go_on(link);
+		continue_login(link);
 	}
 }
 
-static const char *show(char text[NUMBER_MAX], uint64_t number)
+static const char *format_number(char text[NUMBER_MAX], uint64_t number)
 {
 	snprintf(text, NUMBER_MAX, "%" PRIu64, number);
 	return text;
@@ -119,12 +119,13 @@ void rlk_term_record_write(struct rlk_link *link, void (*done)(struct rlk_link *
 	snprintf(key, sizeof key, "%s" SUFFIX, rlk_link_incarnation_key(link));
 	link->login.after_term = done;
 	rlk_link_ask(link, on_written, 12,
-		     (const char *[]){"EVAL", rlk_scripts[RLK_SCRIPT_TERM].text, "1", key,
-				      found.run_id, show(texts[0], found.born_us),
-				      show(texts[1], claim.epoch), link->login.admitted ? "1" : "0",
-				      show(texts[2], claim.stale_from_us),
-				      show(texts[3], claim.not_before_us),
-				      show(texts[4], claim.since_us), claim.admitted ? "1" : "0"},
+		     (const char *[]){
+			     "EVAL", rlk_scripts[RLK_SCRIPT_TERM].text, "1", key, found.run_id,
+			     format_number(texts[0], found.born_us),
+			     format_number(texts[1], claim.epoch), link->login.admitted ? "1" : "0",
+			     format_number(texts[2], claim.stale_from_us),
+			     format_number(texts[3], claim.not_before_us),
+			     format_number(texts[4], claim.since_us), claim.admitted ? "1" : "0"},
 		     NULL);
 	rlk_term_record_identify(link);
 }
@@ -142,7 +143,8 @@ static void on_role(redisAsyncContext *ac, void *reply, void *data)
 	}
 }
 
-/* Errors such as CLUSTERDOWN make votes fail as well, and a login would not help. */
+/* Errors such as CLUSTERDOWN do not count as a change, because they make votes fail anyway, and a
+ * new login would not help. */
 static bool is_same_term(const struct rlk_login *login, const redisReply *reply)
 {
 	const char *since = reply->type == REDIS_REPLY_STRING ? strchr(reply->str, ' ') : NULL;

@@ -4,12 +4,12 @@
 
 struct rlk_link;
 
-/* Call before the enrol script is sent. The login fails unless this is the confirmed master. */
+/* Call this before enrol.lua is sent. In a Cluster, it fails the login unless the server is the
+ * confirmed master. */
 void rlk_term_record_identify(struct rlk_link *link);
-/* Call after that script. Unless the login fails, it sets the term in link->login, and calls @done.
- */
+/* Call this after enrol.lua. On success, it stores the term in link->login and calls @done. */
 void rlk_term_record_write(struct rlk_link *link, void (*done)(struct rlk_link *link));
-/* The core's port recheck(), for the master of a group. */
+/* Implements recheck() in core/ports.h for the master of a group. */
 void rlk_term_record_check(struct rlk_link *link);
 
 #endif

@@ -11,7 +11,7 @@
 #define ID_LETTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_"
 #define HOST_LETTERS ID_LETTERS ".:%"
 
-/* ---- Words ----------------------------------------------------------------------------------- */
+/* ---- Fields ---------------------------------------------------------------------------------- */
 
 struct span {
 	const char *at;
@@ -45,7 +45,7 @@ static bool has_flag(struct span flags, const char *flag)
 	return false;
 }
 
-static bool read_number(struct span word, uint64_t most, uint64_t *number)
+static bool read_number(struct span word, uint64_t max, uint64_t *number)
 {
 	size_t i;
 
@@ -53,7 +53,7 @@ static bool read_number(struct span word, uint64_t most, uint64_t *number)
 	for (i = 0; i < word.len; i++) {
 		unsigned digit = (unsigned)(word.at[i] - '0');
 
-		if (digit > 9 || *number > (most - digit) / 10) {
+		if (digit > 9 || *number > (max - digit) / 10) {
 			return false;
 		}
 		*number = *number * 10 + digit;
@@ -104,7 +104,7 @@ static struct span text_of(const redisReply *reply)
 						 : (struct span){"", 0};
 }
 
-/* The value of @name in an array of names and values; empty if there is none. */
+/* Returns the value of @name in an array of names and values, or an empty span. */
 static struct span field(const redisReply *reply, const char *name)
 {
 	size_t i;
@@ -179,7 +179,7 @@ bool rlk_read_sentinels(struct rlk_testimony *said, struct rlk_members *others,
 
 /* ---- Cluster --------------------------------------------------------------------------------- */
 
-/* ip:port@bus[,hostname[,name=value...]], where an IPv6 address has no brackets. */
+/* Parses ip:port@bus[,hostname[,name=value...]], where an IPv6 address has no brackets. */
 static void read_endpoint(struct rlk_member *member, struct span rest, bool is_self,
 			  const struct rlk_cluster_view *view)
 {
@@ -203,7 +203,7 @@ static void read_endpoint(struct rlk_member *member, struct span rest, bool is_s
 	read_address(&member->address, host, port);
 }
 
-/* Slots and ranges of them. A slot in brackets is being migrated, and has not changed its owner. */
+/* Parses slots and slot ranges. A slot in brackets is being migrated, but still has its owner. */
 static bool read_slots(struct rlk_testimony *said, const struct rlk_master *master,
 		       struct span rest, const struct rlk_cluster_view *view)
 {
@@ -252,7 +252,7 @@ static bool read_line(struct rlk_testimony *said, struct rlk_members *others, st
 		return false;
 	}
 	if (has_flag(columns[FLAGS], "handshake")) {
-		return true; /* It is no member yet, and its ID is made up. */
+		return true; /* The server is not a member yet, and its ID is temporary. */
 	}
 	is_self = has_flag(columns[FLAGS], "myself");
 	read_endpoint(&node.server, columns[ENDPOINT], is_self, view);

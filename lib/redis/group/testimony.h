@@ -15,15 +15,17 @@ struct rlk_members {
 	struct rlk_member at[RLK_GROUP_MAX];
 };
 
-/* How to read CLUSTER NODES. */
+/* The parameters for parsing CLUSTER NODES. */
 struct rlk_cluster_view {
 	unsigned slots[RLK_VOTERS_MAX];
 	bool by_name; /* Prefer an announced host name, which a certificate is likely to list. */
-	const char *host; /* Of the witness, which does not know its address while it is alone. */
+	/* The host of the witness, which does not know its own address until it meets another
+	 * server. */
+	const char *host;
 };
 
-/* Each function adds one reply to @said, which starts out zeroed. It returns false if no server
- * would reply like that. */
+/* Each function adds one reply to @said, which starts out zeroed. It returns false if the reply is
+ * malformed. */
 bool rlk_read_sentinel_id(struct rlk_testimony *said, const redisReply *reply);
 bool rlk_read_sentinel_master(struct rlk_testimony *said, const redisReply *reply);
 bool rlk_read_sentinel_address(struct rlk_testimony *said, const redisReply *reply);

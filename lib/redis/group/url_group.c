@@ -4,8 +4,9 @@
  *                    [?sentinel_username=user&sentinel_password=password]
  *   redis+cluster://[user:password@]host[:6379][,host...][/0][?voters=3]
  *
- * The hosts and the name appear in messages, so neither may absorb a mistyped parameter. No part
- * may absorb a host, which would leave the group with fewer witnesses. */
+ * The hosts and the name appear in messages, so a mistyped parameter must not be parsed as part of
+ * either. Nor may a host be parsed as part of something else, which would leave the group with
+ * fewer witnesses. */
 #include "url_group.h"
 
 #include <stdio.h>
@@ -90,7 +91,7 @@ bool rlk_url_may_share_group(const struct rlk_url *a, const struct rlk_url *b)
 	       !(has_three_hosts(a) && has_three_hosts(b));
 }
 
-/* A group is shown by its first witness, so that its name does not change in a failover. */
+/* A group is named after its first witness, so that its name does not change in a failover. */
 void rlk_url_set_voter(struct rlk_url *url, unsigned voter)
 {
 	static const char *const names[RLK_VOTERS_MAX] = {"cluster", "cluster-2", "cluster-3"};
@@ -107,9 +108,9 @@ void rlk_url_set_voter(struct rlk_url *url, unsigned voter)
 
 /* ---- Credentials and hosts ------------------------------------------------------------------- */
 
-static struct rlk_url_part take_until(const char **text, const char *ends)
+static struct rlk_url_part take_until(const char **text, const char *delimiters)
 {
-	struct rlk_url_part part = {*text, strcspn(*text, ends)};
+	struct rlk_url_part part = {*text, strcspn(*text, delimiters)};
 
 	*text += part.len;
 	return part;
@@ -128,7 +129,7 @@ static bool has_any(struct rlk_url_part part, const char *characters)
 	return strcspn(part.from, characters) < part.len;
 }
 
-/* As in "a,user:password@b" or ":password@a,:password@b", where "b" would be the only host. */
+/* Detects "a,user:password@b" or ":password@a,:password@b", where "b" would be the only host. */
 static bool has_host_in_userinfo(const char *text)
 {
 	struct rlk_url_part user = take_until(&text, ":@/?#");
@@ -161,7 +162,7 @@ static const char *take_credentials(struct rlk_url *url, const char **text)
 static const char *add_host(struct rlk_url *url, struct rlk_url_part in)
 {
 	size_t len = strlen(url->hosts), room = sizeof url->hosts - len;
-	const char *bad;
+	const char *error;
 
 	if (in.len == 0 || (in.from[0] == ':' && in.from[1] != ':')) {
 		return WITH_OWN_FORM(
@@ -171,9 +172,9 @@ static const char *add_host(struct rlk_url *url, struct rlk_url_part in)
 	if (has_any(in, " \t\r\n;|&+\\\"'")) {
 		return WITH_OWN_FORM(url, "host: separate the hosts with commas only, as in ");
 	}
-	bad = rlk_url_parse_authority(url, in);
-	if (bad != NULL) {
-		return bad;
+	error = rlk_url_parse_authority(url, in);
+	if (error != NULL) {
+		return error;
 	}
 	if (url->host[strspn(url->host, "0123456789")] == '\0') {
 		return "host: is only a number: write HOST:PORT for each server";
@@ -189,14 +190,14 @@ static const char *add_host(struct rlk_url *url, struct rlk_url_part in)
 static const char *take_hosts(struct rlk_url *url, const char **text)
 {
 	unsigned count = 0;
-	const char *bad;
+	const char *error;
 
 	do {
-		bad = ++count > RLK_GROUP_MAX
-			      ? "host: too many: the largest supported group has 64 servers"
-			      : add_host(url, take_until(text, ",/?#"));
-	} while (bad == NULL && skip(text, ","));
-	return bad;
+		error = ++count > RLK_GROUP_MAX
+				? "host: too many: the largest supported group has 64 servers"
+				: add_host(url, take_until(text, ",/?#"));
+	} while (error == NULL && skip(text, ","));
+	return error;
 }
 
 /* ---- The path -------------------------------------------------------------------------------- */
@@ -285,14 +286,14 @@ static const char *take_cluster_parameter(struct rlk_url *url, const char **text
 
 static const char *parse_query(struct rlk_url *url, const char *text)
 {
-	const char *bad = NULL;
+	const char *error = NULL;
 
-	while (bad == NULL && (skip(&text, "?") || skip(&text, "&"))) {
-		bad = url->group == RLK_URL_SENTINEL ? take_sentinel_parameter(url, &text)
-						     : take_cluster_parameter(url, &text);
+	while (error == NULL && (skip(&text, "?") || skip(&text, "&"))) {
+		error = url->group == RLK_URL_SENTINEL ? take_sentinel_parameter(url, &text)
+						       : take_cluster_parameter(url, &text);
 	}
-	if (bad != NULL) {
-		return bad;
+	if (error != NULL) {
+		return error;
 	}
 	if (*text != '\0') {
 		return WITH_OWN_FORM(
@@ -307,16 +308,16 @@ static const char *parse_query(struct rlk_url *url, const char *text)
 
 const char *rlk_url_parse_group(struct rlk_url *url, const char *text)
 {
-	const char *bad = take_credentials(url, &text);
+	const char *error = take_credentials(url, &text);
 
-	if (bad == NULL) {
-		bad = take_hosts(url, &text);
+	if (error == NULL) {
+		error = take_hosts(url, &text);
 	}
-	if (bad == NULL && url->group == RLK_URL_SENTINEL) {
-		bad = take_name(url, &text);
+	if (error == NULL && url->group == RLK_URL_SENTINEL) {
+		error = take_name(url, &text);
 	}
-	if (bad == NULL) {
-		bad = take_db(url, &text);
+	if (error == NULL) {
+		error = take_db(url, &text);
 	}
-	return bad != NULL ? bad : parse_query(url, text);
+	return error != NULL ? error : parse_query(url, text);
 }

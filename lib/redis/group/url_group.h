@@ -4,7 +4,8 @@
 
 #include "../url.h"
 
-/* @text follows the "://", and url->kind and url->group are set. Returns NULL, or what is wrong. */
+/* Parses @text, which follows the "://". The caller has set url->kind and url->group. Returns NULL
+ * on success, or else an error message. */
 const char *rlk_url_parse_group(struct rlk_url *url, const char *text);
 
 #endif

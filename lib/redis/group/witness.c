@@ -1,14 +1,15 @@
-/* witness.c - asks one witness for the master, over a connection that is kept for the next time.
+/* witness.c - asks one witness for the master, over a connection that is reused between queries.
  *
  *   Sentinel   SENTINEL MYID, MASTER, GET-MASTER-ADDR-BY-NAME and SENTINELS, in one write
  *   Cluster    CLUSTER NODES
  *
- * core/group/group.c decides when to ask and when to give up. Within one question, this file tries
- * both hosts of a member and the addresses of a name in turn, and replaces a kept connection that
+ * core/group/group.c decides when to ask and when to give up. Within one query, this file tries
+ * both hosts of a member and the addresses of a name in turn, and replaces a reused connection that
  * turns out to be closed.
  *
- * A name in the URL may also lead to servers that have not joined the group. So an answer from
- * there that names no master is held back, and reaches the core only if no address does better.
+ * A name in the URL may also resolve to servers that have not joined the group. So if such a server
+ * names no master, its answer is held back, and reaches the core only if no other address gives a
+ * better one.
  *
  * As in connect.c, the callbacks of a context that we have closed find NULL in ac->data. */
 #include "witness.h"
@@ -23,10 +24,10 @@
 #include "../link.h"
 #include "../phrases.h"
 
-/* A firewall may have forgotten a connection that was unused for longer than between two polls. */
+/* A firewall may have dropped a connection that was idle for longer than the polling interval. */
 #define STALE_US (2 * (uint64_t)RLK_GROUP_IDLE_POLL_US)
-/* While there are further addresses, one gets this fraction of the connect timeout. */
-#define PATIENCE_PART 4
+/* The connect timeout is divided by this number while further addresses remain. */
+#define SHORT_TIMEOUT_DIVISOR 4
 #define REDIALS_MAX 2
 
 struct rlk_held_answer {
@@ -70,17 +71,17 @@ static struct rlk_target target_of(const struct rlk_witness_link *link)
 	};
 }
 
-/* ---- The end of a connection ----------------------------------------------------------------- */
+/* ---- Timeouts, failures and closing ---------------------------------------------------------- */
 
-static uint64_t patience_us(const struct rlk_witness_link *link)
+static uint64_t short_timeout_us(const struct rlk_witness_link *link)
 {
-	return rlk_us(link->group->all->cluster->config.connect_timeout_ms) / PATIENCE_PART;
+	return rlk_us(link->group->all->cluster->config.connect_timeout_ms) / SHORT_TIMEOUT_DIVISOR;
 }
 
-/* A held answer must reach the core before the question times out. */
+/* A held answer must reach the core before the query times out. */
 static uint64_t search_until_us(const struct rlk_witness_link *link)
 {
-	return link->held != NULL ? rlk_until(link->core.deadline_us, patience_us(link))
+	return link->held != NULL ? rlk_until(link->core.deadline_us, short_timeout_us(link))
 				  : RLK_NEVER;
 }
 
@@ -150,7 +151,7 @@ static void note_error(struct rlk_witness_link *link, const struct rlk_node_erro
 	}
 }
 
-/* Repeats the question on a new connection. After a kept one, the name is looked up again. */
+/* Repeats the query on a new connection. If the old one was reused, the name is resolved again. */
 static void reconnect(struct rlk_witness_link *link, enum rlk_witness_step step)
 {
 	if (link->answered_us != 0) {
@@ -175,9 +176,10 @@ static void fail_with(struct rlk_witness_link *link, enum redlock_node_error cod
 	fail_address(link, &why);
 }
 
-/* The server is not ready. Behind a load balancer, the same address may lead to another one. A
- * running client gets there with its next questions, but a command may have only the first. */
-static void pass_over(struct rlk_witness_link *link)
+/* Skips a server that is not ready. Behind a load balancer, the same address may lead to another
+ * server. A long-running client would reach that one with a later query, but the redlock command
+ * may make only one. */
+static void skip_server(struct rlk_witness_link *link)
 {
 	bool again = link->core.listed && link->ip_count == 1 && link->redials < REDIALS_MAX;
 
@@ -187,7 +189,7 @@ static void pass_over(struct rlk_witness_link *link)
 
 /* ---- Replies --------------------------------------------------------------------------------- */
 
-/* Returns what an error says about the URL, or NULL. */
+/* Returns a message if @error shows that the URL names the wrong server or master, or else NULL. */
 static const char *find_mistake(const struct rlk_witness_link *link, const char *error)
 {
 	if (!is_sentinel(link)) {
@@ -221,7 +223,7 @@ static void refused(struct rlk_witness_link *link, enum question question, const
 	struct rlk_node_error why, quoted;
 
 	if (question == AUTH && rlk_reply_code(reply->str) == REDLOCK_NODE_ERROR_EXTRA_PASSWORD) {
-		return; /* It answers without one. */
+		return; /* The server needs no password. */
 	}
 	rlk_server_error_quote(&quoted, reply->str, target.secrets);
 	rlk_credentials_explain(&link->credentials, &quoted);
@@ -249,7 +251,7 @@ static void refused(struct rlk_witness_link *link, enum question question, const
 	}
 	note_error(link, &why);
 	if (rlk_server_error_is_temporary(reply->str)) {
-		pass_over(link);
+		skip_server(link);
 	} else {
 		reconnect(link, RLK_WITNESS_NEXT_ADDRESS);
 	}
@@ -274,7 +276,7 @@ static bool drop_misleading(const struct rlk_witness_link *link, struct rlk_memb
 	return !is_misleading(link, member->address.host);
 }
 
-/* Only at a host in the URL may any server answer. */
+/* Returns true if the server has an unexpected ID. Any ID is accepted at a host in the URL. */
 static bool is_another_server(const struct rlk_witness_link *link)
 {
 	const char *id = link->core.member.id;
@@ -296,7 +298,7 @@ static bool names_a_master(const struct rlk_witness_link *link)
 	return false;
 }
 
-/* Keeps the answer that knows most servers. Returns false without memory. */
+/* Holds back the answer that lists the most servers. Returns false if out of memory. */
 static bool hold(struct rlk_witness_link *link, const struct rlk_members *others)
 {
 	const struct redlock_allocator *allocator = link->group->all->allocator;
@@ -339,7 +341,7 @@ static void finish(struct rlk_witness_link *link, struct rlk_members *others)
 		}
 	}
 	if (link->core.listed && !names_a_master(link) && hold(link, others)) {
-		pass_over(link);
+		skip_server(link);
 		return;
 	}
 	end_search(link);
@@ -348,7 +350,7 @@ static void finish(struct rlk_witness_link *link, struct rlk_members *others)
 	rlk_group_answered(&link->group->core, &link->core, &link->said, others->at, others->count);
 }
 
-/* Returns false if no server would reply like that. */
+/* Returns false if the reply is malformed. */
 static bool read_reply(struct rlk_witness_link *link, enum question question,
 		       const redisReply *reply)
 {
@@ -396,13 +398,13 @@ static void on_reply(redisAsyncContext *ac, void *r, void *data)
 	}
 }
 
-/* The inbox allows a long reply for this callback. A Cluster with scattered slots needs that. */
+/* inbox.c allows a long reply for this callback. A Cluster with scattered slots needs that. */
 static void on_long_reply(redisAsyncContext *ac, void *reply, void *data)
 {
 	on_reply(ac, reply, data);
 }
 
-/* ---- Questions ------------------------------------------------------------------------------- */
+/* ---- Queries --------------------------------------------------------------------------------- */
 
 static void send_command(struct rlk_witness_link *link, enum question question, int argc,
 			 const char *const *argv)
@@ -426,7 +428,7 @@ static void send_command(struct rlk_witness_link *link, enum question question, 
 	}
 }
 
-static void send_questions(struct rlk_witness_link *link)
+static void send_query(struct rlk_witness_link *link)
 {
 	enum question question = is_sentinel(link) ? MYID : NODES;
 	enum question last = is_sentinel(link) ? SENTINELS : NODES;
@@ -441,8 +443,8 @@ static void send_questions(struct rlk_witness_link *link)
 	}
 }
 
-/* Sentinels often have no password, and otherwise mostly that of the master. So unless the URL has
- * one for them, they get the node's credentials only if they ask. */
+/* Sentinels usually have either no password or the master's. So unless the URL has a separate
+ * password for them, they get the node's credentials only after refusing to answer without. */
 static bool get_credentials(struct rlk_witness_link *link, struct rlk_node_error *why)
 {
 	const struct rlk_group_link *group = link->group;
@@ -482,7 +484,7 @@ static void on_ready(redisAsyncContext *ac)
 	if (argc > 0) {
 		send_command(link, AUTH, argc, argv);
 	}
-	send_questions(link);
+	send_query(link);
 }
 
 /* ---- Connecting ------------------------------------------------------------------------------ */
@@ -530,10 +532,10 @@ static void start_waiting(struct rlk_witness_link *link)
 	bool is_last = link->untried == 0 && link->turn == link->turns;
 
 	schedule(link, RLK_WITNESS_TIME_OUT,
-		 is_last ? RLK_NEVER : rlk_now(link->group->all->cluster) + patience_us(link));
+		 is_last ? RLK_NEVER : rlk_now(link->group->all->cluster) + short_timeout_us(link));
 }
 
-static void note_silence(struct rlk_witness_link *link)
+static void note_timeout(struct rlk_witness_link *link)
 {
 	struct rlk_node_error why = {REDLOCK_NODE_ERROR_RESOLVE,
 				     RLK_PHRASE_RESOLVE " the name: no answer from DNS yet"};
@@ -594,11 +596,13 @@ void rlk_witness_resolved(struct rlk_witness_link *link)
 		dial_found(link, found);
 		rlk_witness_forget(&link->core);
 	} else if (found != NULL && link->answered_us != 0) {
-		rlk_witness_forget(&link->core); /* It would be stale by the next connection. */
+		/* The result would be stale by the next connection. */
+		rlk_witness_forget(&link->core);
 	}
 }
 
-/* A look-up that outlasts its turn serves the next one. Returns 0, or an errno value. */
+/* Starts a lookup, or reuses one that was too slow for an earlier try. Returns 0 or an errno
+ * value. */
 static int look_up(struct rlk_witness_link *link)
 {
 	if (link->lookup != NULL && strcmp(link->looked_up, link->host) == 0) {
@@ -662,10 +666,11 @@ static void on_retry(struct rlk_timer *timer, uint64_t now_us)
 	struct rlk_witness_link *link = RLK_CONTAINER_OF(timer, struct rlk_witness_link, retry);
 
 	if (link->step == RLK_WITNESS_TIME_OUT) {
-		note_silence(link);
+		note_timeout(link);
 		if (link->turn == 1 && link->turns == 2) {
-			link->turns++; /* The first host may only be slow, and the second useless.
-					*/
+			/* Try the first host again at the end, because it may only be slow, and the
+			 * second may be unreachable. */
+			link->turns++;
 		}
 	}
 	close_connection(link);
@@ -698,7 +703,7 @@ void rlk_witness_ask(struct rlk_group *group, struct rlk_witness *witness)
 	link->moves_on |= may_be_stranger(&group->witnesses, witness);
 	if (link->ac != NULL && !link->moves_on &&
 	    witness->asked_us < link->answered_us + STALE_US) {
-		send_questions(link);
+		send_query(link);
 	} else {
 		close_connection(link);
 		start_search(link);
@@ -711,7 +716,7 @@ void rlk_witness_hang_up(struct rlk_group *group, struct rlk_witness *witness)
 
 	(void)group;
 	if (witness->busy && !link->greeted) {
-		note_silence(link);
+		note_timeout(link);
 		witness->error = link->error;
 		link->moves_on = true;
 	}

@@ -12,7 +12,7 @@
 
 --#include parts/incarnation.lua
 
--- Has the server lost data that it had at an earlier login? Call this after add_life().
+-- Returns whether data was lost since an earlier login. Call this after add_life().
 local function has_lost_data(old, lives, verdict)
   local reset_now = old.born and not verdict.kept
   local reset_before = lives.count > #lives.recent

@@ -1,4 +1,4 @@
--- The login script: since when has this server kept all its data?
+-- The login script, which determines since when this server has kept all its data.
 --
 -- A server that has lost data may have forgotten leases, so its vote counts only when its clock has
 -- passed born + max_ttl_ms + drift. parts/incarnation.lua explains how born is determined.

@@ -11,7 +11,7 @@
 local key = KEYS[1]
 local owner = redis.call('GET', key)
 
--- Delete the lock together with the queue's marker. Usually there is no marker, and that is all.
+-- Delete the lock together with the queue's marker. Usually there is no marker, so we are done.
 local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
 if n == 1 then return 1 end
 if not n and not ARGV[2] then return owner and 0 or -1 end

@@ -31,8 +31,9 @@ local function check_queue()
     end
   end
 
-  -- A writer that is first goes first, or a stream of readers would keep it out forever. However,
-  -- a ticket that is not in the queue has been called, itself or through another one of its client.
+  -- A writer at the head of the queue has priority, or a stream of readers would starve it.
+  -- However, a ticket that has left the queue has been given its turn, directly or through another
+  -- ticket of the same client.
   local first = first_ticket(not ticket)
   turn = is_reader(first)
   if first and not turn --\

@@ -1,4 +1,5 @@
--- Read or begin the term of a group's master: since when has a majority been known to name it?
+-- Read or begin the term of a group's master, which is the period for which a majority of the
+-- witnesses is known to have named it.
 --
 -- The caller has such a majority, and has just run enrol.lua or admit.lua. The key holds
 -- "<run_id>:<born>:<epoch> <since> <admitted>". A new term begins whenever the first word differs,
@@ -43,7 +44,8 @@ end
 if is_stale() then return redis.error_reply('CHANGED the master is already in a later epoch') end
 
 local since, admitted = judge(ARGV[4])
--- A client that could not know this may have come first, and have begun another term.
+-- Restore a continuing term. A client that could not know that the term continues may have logged
+-- in first, and begun a new one.
 if is_of_this_data and ARGV[7] ~= '0' and tonumber(ARGV[7]) < tonumber(since) then
   since, admitted = ARGV[7], ARGV[8]
 end

@@ -1,4 +1,4 @@
-/* unistd.h - that of WASI, where no user and no group is known: see system.c. */
+/* unistd.h - adds user and group IDs to WASI's header. system.c defines the functions. */
 #ifndef RLK_WASM_UNISTD_H
 #define RLK_WASM_UNISTD_H
 

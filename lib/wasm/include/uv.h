@@ -1,5 +1,4 @@
-/* uv.h - as much of libuv as the shared sources call, on the loop of the program around the
- * machine. */
+/* uv.h - the subset of libuv that the shared sources use. loop.c and system.c implement it. */
 #ifndef RLK_WASM_UV_H
 #define RLK_WASM_UV_H
 
@@ -42,7 +41,7 @@ struct uv_check_s {
 struct uv_timer_s {
 	RLK_UV_HANDLE
 	uv_timer_cb cb;
-	double due_ms; /* -1: it is not set. */
+	double due_ms; /* -1 if the timer is stopped. */
 };
 struct uv_idle_s {
 	RLK_UV_HANDLE
@@ -52,7 +51,7 @@ struct uv_poll_s {
 	uv_poll_cb cb;
 	int fd, events;
 };
-/* One client has a machine of its own: there is at most one of each. */
+/* A module instance has one client, so there is at most one of each of these four handles. */
 struct uv_loop_s {
 	uv_prepare_t *prepare;
 	uv_check_t *check;
@@ -76,7 +75,7 @@ int uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *handle, int fd);
 int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb cb);
 int uv_poll_stop(uv_poll_t *handle);
 void uv_close(uv_handle_t *handle, uv_close_cb cb);
-/* The program keeps itself alive, and has one thread. */
+/* The host keeps its own loop alive, and the module is single-threaded, so these are stubs. */
 typedef int uv_thread_t;
 static inline void uv_ref(uv_handle_t *handle)
 {

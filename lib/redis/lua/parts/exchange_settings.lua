@@ -34,7 +34,8 @@ if SETTINGS then
   local all = #kept < 7
 
   if SETTINGS ~= '' then
-    -- The settings count as new if they were unused for their longest TTL, and others came since.
+    -- The settings count as new if they were unused for their maximum TTL, and other settings were
+    -- recorded in the meantime.
     local ttl = string.match(SETTINGS, ' (%d+)') * 1000
     if mine and (mine.last or mine.ago < ttl) then came = mine.came end
 

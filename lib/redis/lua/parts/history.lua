@@ -8,13 +8,14 @@
 --
 -- Needs: parts/incarnation.lua
 
--- May the user run this command? Trying it is not harmless, because a denied command affects
--- "loaded" in enrol.lua. The check exists since Redis 7, and raises an error for a renamed command.
+-- Returns whether the user may run this command. Trying it is not harmless, because a denied
+-- command affects "loaded" in enrol.lua. The check exists since Redis 7, and raises an error for a
+-- renamed command.
 local function is_allowed(...)
   return not redis.acl_check_cmd or select(2, pcall(redis.acl_check_cmd, ...)) == true
 end
 
--- The text of INFO, or nil if it is denied, incomplete, or not from the expected process.
+-- Returns the text of INFO, or nil if it is denied, incomplete, or not from the expected process.
 local function read_info(run_id)
   if not is_allowed('INFO') then return nil end
   local info = ''
@@ -29,7 +30,7 @@ local function read_info(run_id)
   return info
 end
 
--- The sum of the numbers after <prefix><name><suffix> in INFO. A missing field counts as 0.
+-- Sums the numbers after <prefix><name><suffix> in INFO. A missing field counts as 0.
 local function sum_fields(info, prefix, names, suffix)
   local total = 0
   for name in string.gmatch(names, '%S+') do
@@ -38,7 +39,7 @@ local function sum_fields(info, prefix, names, suffix)
   return total
 end
 
--- A new history, or nil if INFO is not available.
+-- Returns a new history, or nil if INFO is not available.
 local function gather_history(login, old, rewound)
   local info = read_info(login.run_id)
   if not info then return nil end
@@ -73,21 +74,22 @@ local function gather_history(login, old, rewound)
   return table.concat(numbers, ' ')
 end
 
--- For a login that resets born: was data deleted or replaced? That is so if traces remain of an
--- incarnation that cannot be read, or if the client has logged in to this very life before.
+-- Returns whether data was deleted or replaced, for a login that resets born. That is the case if
+-- traces of an unreadable incarnation remain, or if the client has logged in to this life before.
 local function was_rewound(login, old, lives, verdict, stored)
   local deleted = not old.born and (old.text ~= '' or lives.text or stored)
   return deleted or verdict.rolled_back or login.seen.life == login.life
 end
 
--- The history in a stored value, or nil unless it belongs to this process and this born.
+-- Returns the history in a stored value, or nil unless it belongs to this process and this born.
 local function parse_history(stored, head)
   if type(stored) ~= 'string' or #stored >= 400 then return nil end
   if string.sub(stored, 1, #head) ~= head then return nil end
   return string.sub(stored, #head + 1)
 end
 
--- If the client last saw another life at this address, raises the last number to that time.
+-- If the client last saw another life at this address, raises the history's last number to the time
+-- at which it did.
 local function note_other_life(login, history)
   if not login.seen.life or login.seen.life == login.life then return history end
   return (string.gsub(history, '%d+$', function(other)

@@ -18,7 +18,7 @@
 --#include parts/now_us.lua
 local shown = string.format('%.0f', now)
 
--- What the client knows, from the five arguments that enrol.lua describes.
+-- Parses what the client knows from the five arguments that enrol.lua describes.
 local function read_login()
   local login = {run_id = ARGV[1], synced = ARGV[2], loaded = ARGV[3], promotion = ARGV[4]}
   login.process = string.sub(login.run_id, 1, 8)
@@ -30,7 +30,7 @@ local function read_login()
   return login
 end
 
--- The stored incarnation. Its born is nil if the key is missing or unreadable.
+-- Returns the stored incarnation. Its born is nil if the key is missing or unreadable.
 local function read_incarnation()
   local text = redis.call('GET', KEYS[1]) or ''
   local run_id, born, synced = string.match(text, '^(.-):(%d+):(%d)$')
@@ -39,8 +39,8 @@ local function read_incarnation()
   return {text = text, run_id = run_id, born = born, synced = synced}
 end
 
--- The stored lives, which count only together with an incarnation. They are not usable if the user
--- has no permission for their key, or if it has another type.
+-- Returns the stored lives, which count only together with an incarnation. They are not usable if
+-- the user has no permission for their key, or if it has another type.
 local function read_lives(old)
   local text, recent = redis.pcall('GET', KEYS[1] .. ':lives'), {}
   local usable = type(text) ~= 'table'
@@ -52,7 +52,7 @@ local function read_lives(old)
   return {text = text, usable = usable, first = first, count = count, recent = recent}
 end
 
--- Has the client seen a life of this data that the server no longer knows?
+-- Returns whether the client has seen a life of this data that the server no longer lists.
 local function was_rolled_back(login, lives)
   local seen = login.seen
   if not seen.first or seen.first ~= lives.first then return false end
@@ -62,19 +62,20 @@ local function was_rolled_back(login, lives)
   return listed ~= nil and listed ~= seen.life
 end
 
--- Is the last listed life this process, but with another promotion?
+-- Returns whether the last listed life has the same process, but another promotion.
 local function promotion_differs(login, lives)
   local last = lives.recent[#lives.recent]
   return last and last ~= login.life and string.sub(last, 1, 8) == login.process
 end
 
--- Has the process been a replica since the last listed life? Without any, it may have been.
+-- Returns whether the process has been a replica since the last listed life. If the list is empty,
+-- any promotion counts.
 local function was_promoted(login, lives)
   return login.promotion ~= '' and lives.usable
     and (#lives.recent == 0 or promotion_differs(login, lives))
 end
 
--- Is this the same process, or one that has loaded every write of its predecessor?
+-- Returns whether this is the same process, or one that has loaded every write of its predecessor.
 local function has_all_writes(login, old)
   return old.run_id == login.run_id
     or old.synced == '1' and login.synced == '1' and login.loaded == '1'
@@ -88,7 +89,7 @@ local function judge(login, old, lives)
   return {kept = kept, rolled_back = rolled_back, born = kept and old.born or shown}
 end
 
--- Makes the current life the last one in lives. The count goes on when the list starts over, so a
+-- Makes the current life the last one in lives. The count continues when the list starts over, so a
 -- count above the length of the list shows that the server is not new.
 local function add_life(login, old, lives, verdict)
   if old.born and not verdict.kept then lives.count = math.max(lives.count, 1) end

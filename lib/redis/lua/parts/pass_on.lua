@@ -18,7 +18,7 @@ for _ = 1, 128 do
   local n = t == ARGV[1] or --\
     redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(t, 33, 44), 'y' .. string.sub(t, 49))
 
-  -- If the client is there, reserve the lock under its token.
+  -- If the client is still subscribed, reserve the lock under its token.
   if (n == true or type(n) == 'number' and n > 0 and n ~= WATCHERS)
       and not redis.pcall('PSETEX', LOCK_KEY, tonumber(string.sub(t, 45, 48)), --\
         string.sub(t, 1, 32)).err then
