@@ -56,25 +56,21 @@ def is_code(line: str) -> bool:
 
 def expand(path: pathlib.Path, macros: Dict[str, str]) -> Iterator[str]:
     """Yield the lines of a file, comments included, with its directives expanded."""
-    unindents = False
     for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
         where, text = f"{path.relative_to(ROOT)}:{number}", line.strip()
         if include := re.fullmatch(r"--#include (\S+)", text):
             yield from expand(SOURCES / include[1], macros)
         elif define := re.fullmatch(rf"--#define ({MACRO}) (.+)", text):
             macros[define[1]] = define[2]
-        elif text in ("--#unindent", "--#end"):
-            unindents = text == "--#unindent"
         elif re.match(r"--(#|\[=*\[)", text):
             sys.exit(f"{where}: neither a directive nor a single-line comment")
         elif not is_code(line):
             yield line
-        elif re.search(r"--(?!\\$)", re.sub(STRING, "", line)):
+        elif "--" in re.sub(STRING, "", line):
             sys.exit(f"{where}: a comment must be on a line of its own")
         else:
             # Strings are matched too, so that nothing inside them is replaced.
-            line = re.sub(f"{STRING}|{MACRO}", lambda word: macros.get(word[0], word[0]), line)
-            yield line.lstrip() if unindents else line
+            yield re.sub(f"{STRING}|{MACRO}", lambda word: macros.get(word[0], word[0]), line)
 
 
 def expanded_scripts() -> Dict[str, str]:
@@ -89,7 +85,7 @@ def expanded_scripts() -> Dict[str, str]:
 def scripts() -> Dict[str, str]:
     """Return the text that is sent for each script, by name."""
     return {
-        name: re.sub(r" *--\\\n *", " ", "\n".join(filter(is_code, text.splitlines())))
+        name: "\n".join(filter(is_code, text.splitlines()))
         for name, text in expanded_scripts().items()
     }
 

@@ -8,13 +8,12 @@
 --          0   some have another owner
 --          -1  otherwise, if some are missing
 
---#unindent
 local answer, fault = 1, nil
 for _, key in ipairs(KEYS) do
   -- An error is returned only after the other keys are released. WRONGTYPE means another owner.
   local owner = redis.pcall('GET', key)
-  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then --\
-    fault = owner --\
+  if type(owner) == 'table' and not string.find(owner.err, 'WRONGTYPE', 1, true) then
+    fault = owner
   end
 
   -- As in release.lua, n is 1 if no client waits.
@@ -28,4 +27,3 @@ for _, key in ipairs(KEYS) do
   end
 end
 return fault or answer
---#end

@@ -36,7 +36,7 @@ local function check_queue()
   -- ticket of the same client.
   local first = first_ticket(not ticket)
   turn = is_reader(first)
-  if first and not turn --\
+  if first and not turn
     and (not ticket or owner and type(redis.pcall('ZRANK', line, ticket)) == 'number') then
     return {0, tostring(left)}
   end

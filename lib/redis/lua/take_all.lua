@@ -17,8 +17,7 @@ end
 if left then return {0, string.format('%.0f', left)} end
 
 for _, key in ipairs(KEYS) do
-  if redis.call('PTTL', key) < tonumber(ARGV[2]) then --\
-    redis.call('SET', key, ARGV[1], 'PX', ARGV[2]) --\
+  if redis.call('PTTL', key) < tonumber(ARGV[2]) then redis.call('SET', key, ARGV[1], 'PX', ARGV[2])
   end
 end
 return {1, ''}

@@ -11,9 +11,9 @@
 if SETTINGS then
   -- Use the common key if the user may. Before Redis 7, the only way to find out is to try it.
   local key, may = COMMON_KEY, redis.acl_check_cmd
-  if key == '' or may and not may('SET', key, '') --\
-    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then --\
-    key = KEYS[1] .. ':clients' --\
+  if key == '' or may and not may('SET', key, '')
+    or not may and string.find((redis.pcall('GET', key) or {}).err or '', 'access') then
+    key = KEYS[1] .. ':clients'
   end
 
   local text, kept, mine = redis.pcall('GET', key), {}, nil

@@ -13,7 +13,7 @@ if owner == string.sub(ARGV[1], 1, 32) then
 end
 
 -- The tokens that this library generates consist of 32 letters from g to v.
-local foreign = owner and owner ~= REDLOCK_OWNER_READERS --\
+local foreign = owner and owner ~= REDLOCK_OWNER_READERS
   and (#owner ~= 32 or string.find(owner, '[^g-v]')) and 1 or 0
-return {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0) --\
+return {0, string.format('%.0f ', left) .. (redis.call('ZRANK', line, ARGV[1]) or 0)
   .. ' ' .. foreign}

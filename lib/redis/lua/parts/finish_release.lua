@@ -8,9 +8,7 @@
 
 if n == 2 then
   -- The marker existed, so there is a queue.
-  --#unindent
   done = 1
-  --#end
   --#define WHEN_PASSED_ON() done = 2 break
   --#include parts/pass_on.lua
 elseif n then

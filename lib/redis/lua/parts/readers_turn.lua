@@ -8,7 +8,7 @@
 local function is_reader(s) return s and string.sub(s, 57, 57) == 'r' end
 
 local function notify(s, letter, ms)
-  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44), --\
+  return redis.pcall('PUBLISH', 'redlock:wake:' .. string.sub(s, 33, 44),
     letter .. string.sub(s, 49) .. ms)
 end
 
