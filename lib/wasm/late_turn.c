@@ -1,6 +1,6 @@
 /* late_turn.c - runs a turn of the loop that is late because the program kept the thread busy. */
-#include "../client/ports.h"
 #include "../core/late_turn.h"
+#include "../client/ports.h"
 #include "../core/validity.h"
 #include "api.h"
 #include "host.h"
