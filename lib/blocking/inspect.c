@@ -52,6 +52,11 @@ static void copy_node(struct arena *arena, struct redlock_node_status *node)
 	node->owner = copy_bytes(arena, node->owner, node->owner_len);
 }
 
+_Static_assert(sizeof(struct redlock_group_status) -
+			       offsetof(struct redlock_group_status, down_ids) <=
+		       sizeof(uint64_t),
+	       "a group's status has a new member: if it is a pointer, copy what it points to");
+
 static const struct redlock_group_status *copy_group(struct arena *arena,
 						     struct redlock_group_status group)
 {
@@ -72,6 +77,7 @@ static const struct redlock_group_status *copy_group(struct arena *arena,
 	group.witnesses = copies;
 	copy_text(arena, &group.kind);
 	copy_text(arena, &group.master);
+	copy_text(arena, &group.down_ids);
 	return copy_bytes(arena, &group, sizeof group);
 }
 

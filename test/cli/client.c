@@ -18,9 +18,9 @@ static void print_groups(const struct redlock_inspection *inspection)
 		const struct redlock_group_status *group = inspection->groups[node];
 
 		for (size_t i = 0; group != NULL && i < group->witness_count; i++) {
-			printf("%s %s: %s names %s%s\n", group->kind, group->master,
+			printf("%s %s: %s names %s%s%s\n", group->kind, group->master,
 			       group->witnesses[i].address, group->witnesses[i].master,
-			       group->witnesses[i].error);
+			       group->witnesses[i].error, group->down_ids);
 		}
 	}
 }
