@@ -1,4 +1,4 @@
-"""Reads the code blocks of the manual, so that tests run exactly what it shows.
+"""Reads the code blocks and tables of the manual, so that tests use exactly what it shows.
 
 A page is a path from the root of the source tree, such as "docs/python.md". A label is the text
 after the opening fence, such as "sh" or "c lock.c".
@@ -12,6 +12,8 @@ from project import ROOT
 HEADING_OR_BLOCK = re.compile(
     r"^(?P<level>#+) (?P<title>[^\n]*)$|^```(?P<label>[^\n]*)\n(?P<code>.*?)^```$",
     re.MULTILINE | re.DOTALL)
+HEADING_OR_TABLE = re.compile(
+    r"^#+ (?P<heading>.*)$|^\| (?P<title>.*?) \|.*\n\|[-:| ]+\n(?P<rows>(?:\|.*\n)+)", re.MULTILINE)
 
 
 class Block(NamedTuple):
@@ -21,14 +23,27 @@ class Block(NamedTuple):
     offset: int  # Where the opening fence is in the page's text.
 
 
+class Table(NamedTuple):
+    """The first column of a table."""
+
+    title: str
+    names: list[list[str]]  # For each row, the texts in backticks.
+    heading: str  # The nearest heading above the table.
+
+
 def text(page):
     return (ROOT / page).read_text(encoding="utf-8")
 
 
 def parse(page):
     """Yields each Block of a page."""
+    return parse_text(text(page))
+
+
+def parse_text(source):
+    """Like parse(), for a generated page that is not in a file."""
     heading = ""
-    for match in HEADING_OR_BLOCK.finditer(text(page)):
+    for match in HEADING_OR_BLOCK.finditer(source):
         if match["level"]:
             heading = match["title"]
         else:
@@ -51,6 +66,25 @@ def block(page, label=None, heading=None, containing=""):
     return blocks(page, label, heading, containing)[0]
 
 
+def console(code):
+    """Splits a console block into its commands and the output that it shows."""
+    lines = code.splitlines(keepends=True)
+    commands = "".join(line[2:] for line in lines if line.startswith("$ "))
+    return commands, "".join(line for line in lines if not line.startswith("$ "))
+
+
 def prose(page):
-    """The text of a page without its code blocks."""
-    return HEADING_OR_BLOCK.sub(lambda match: match[0] if match["level"] else "", text(page))
+    """The text of a page, with empty lines in place of its code blocks."""
+    return HEADING_OR_BLOCK.sub(
+        lambda match: match[0] if match["level"] else "\n" * match[0].count("\n"), text(page))
+
+
+def tables(page):
+    """Yields each Table of a page."""
+    heading = ""
+    for match in HEADING_OR_TABLE.finditer(prose(page)):
+        if match["rows"]:
+            cells = [row.split("|")[1] for row in match["rows"].splitlines()]
+            yield Table(match["title"], [re.findall(r"`([^`]+)`", cell) for cell in cells], heading)
+        else:
+            heading = match["heading"]

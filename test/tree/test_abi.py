@@ -1,26 +1,19 @@
-#!/usr/bin/env python3
-"""Programs that were built on an older library of this soname go on working with this one: nothing of
-any release's baseline in test/tree/abi is gone or changed. What is added is fine: functions, constants,
-and members at the end of structs whose size the library knows or that it makes itself, one by one.
-
-usage: check_abi.py SOURCE_ROOT LIBREDLOCK.SO
-       check_abi.py --update SOURCE_ROOT CC...
-
---update writes the baseline of the header's version, and leaves the others alone.
-
-A baseline is made from the public headers alone, so that it holds what users can see and nothing
-else: each function is given an empty body, and abidw (libabigail) tells the types.
+"""Programs that were built on an older library of this soname go on working with this one: nothing
+of any release's baseline in test/tree/abi is gone or changed. What is added is fine: functions,
+constants, and members at the end of structs whose size the library knows or that it makes itself,
+one by one. tools/generate/abi_baseline.py writes a baseline.
 """
 
-import pathlib
 import re
 import shutil
 import subprocess
-import sys
-import tempfile
 
-BASELINES = "test/tree/abi"
-SKIP = 77
+import pytest
+
+from project import LIBRARY, ROOT
+
+BASELINES = sorted(ROOT.glob("test/tree/abi/*.abi"))
+assert BASELINES
 # Structs that carry their size, and those that are only ever lent by a pointer to one of them. Not
 # those in arrays: a longer struct moves the second one.
 MAY_GROW = {
@@ -71,63 +64,12 @@ def complaints(report):
     return BLOCK.sub(lambda match: "" if only_grew(match) else match[0], report).strip()
 
 
-def bodies(root):
-    yield "#include <redlock/redlock.h>\n#include <redlock/blocking.h>\n"
-    yield "#include <redlock/completions.h>\n#include <redlock/semaphore.h>\n"
-    for header in sorted((root / "include/redlock").glob("*.h")):
-        text = re.sub(r"/\*.*?\*/", "", header.read_text(encoding="utf-8"), flags=re.DOTALL)
-        for prototype in re.findall(r"^REDLOCK_API\s([^;]*);", text, re.MULTILINE):
-            yield f"{prototype}\n{{\n{'' if prototype.startswith('void ') else 'return 0;'}\n}}\n"
-
-
-def update(root, compiler):
-    header = (root / "include/redlock/redlock.h").read_text(encoding="utf-8")
-    version = re.search(r'^#define REDLOCK_VERSION "(.*)"$', header, re.MULTILINE)[1]
-    baseline = f"{BASELINES}/{version}.abi"
-    with tempfile.TemporaryDirectory(prefix="redlock-abi-") as name:
-        work = pathlib.Path(name)
-        (work / "public.c").write_text("".join(bodies(root)), encoding="utf-8")
-        subprocess.run(
-            [*compiler, "-g", "-O0", "-shared", "-fPIC", f"-I{root / 'include'}"]
-            + ["-Wl,-soname,libredlock.so.0", f"-Wl,--version-script,{root / 'lib/redlock.map'}"]
-            + ["-o", "public.so", "public.c"],
-            cwd=work, check=True,
-        )
-        subprocess.run(
-            ["abidw", "--no-corpus-path", "--no-comp-dir-path", "--no-show-locs"]
-            + ["--no-elf-needed", "--type-id-style", "hash", "--out-file", root / baseline, "public.so"],
-            cwd=work, check=True,
-        )
-    print(f"wrote {baseline}")
-
-
-def check(baseline, library):
-    print(f"compared with {baseline.stem}:")
-    command = ["abidiff", "--leaf-changes-only", "--no-show-locs", baseline, library]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    print(done.stdout, done.stderr, sep="")
+@pytest.mark.skipif(not shutil.which("abidiff"), reason="abidiff is not installed (abigail-tools)")
+@pytest.mark.parametrize("baseline", BASELINES, ids=lambda path: path.stem)
+def test_nothing_breaks_the_programs_of_a_release(baseline):
+    command = ["abidiff", "--leaf-changes-only", "--no-show-locs", baseline, LIBRARY.resolve()]
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    print(done.stdout)
     # The lowest bits are abidiff's own trouble; the others say that there are differences.
-    if done.returncode & 3:
-        sys.exit(1)
-    found = complaints(done.stdout)
-    if found:
-        print("Programs in use would break. Not so:", found, sep="\n\n")
-        sys.exit(1)
-    print("nothing that breaks programs in use")
-
-
-def main():
-    if shutil.which("abidiff") is None or shutil.which("abidw") is None:
-        print("skipped: abidiff and abidw are not installed (abigail-tools)")
-        sys.exit(SKIP)
-    if sys.argv[1] == "--update":
-        update(pathlib.Path(sys.argv[2]).resolve(), sys.argv[3:] or ["cc"])
-    else:
-        baselines = sorted(pathlib.Path(sys.argv[1], BASELINES).glob("*.abi"))
-        if not baselines:
-            sys.exit(f"there is no baseline in {BASELINES}")
-        for baseline in baselines:
-            check(baseline, sys.argv[2])
-
-
-main()
+    assert not done.returncode & 3
+    assert not complaints(done.stdout), complaints(done.stdout)

@@ -1,18 +1,17 @@
-#!/usr/bin/env python3
 """The completions work in the shells that are installed, and bash offers for each verb the options
 that the command accepts there.
-
-usage: check_completion.py COMPLETION_DIR REDLOCK
 """
 
 import os
-import pathlib
 import pty
 import shutil
 import subprocess
-import sys
-import tempfile
 
+import pytest
+
+import project
+
+COMPLETIONS = project.ROOT / "cli/completion"
 VERBS = ("run", "lock", "extend", "unlock", "status", "admit", "cluster", "help")
 FILES = {"bash": "redlock.bash", "zsh": "_redlock", "fish": "redlock.fish"}
 # The line as bash breaks it, the cursor at its end, and what is to be offered: all of it, or some.
@@ -65,89 +64,66 @@ redlock() { print -r -- $@[-1] >>$ZDOTDIR/words }
 """
 
 
-def bash_offers(path, words):
+def completion(shell):
+    """The file for a shell. Skips the test if that shell is not installed."""
+    if not shutil.which(shell):
+        pytest.skip(f"{shell} is not installed")
+    return COMPLETIONS / FILES[shell]
+
+
+def bash_offers(words):
     done = subprocess.run(
-        ["bash", "--norc", "-c", COMPLETE, "bash", path, *words],
+        ["bash", "--norc", "-c", COMPLETE, "bash", completion("bash"), *words],
         capture_output=True, text=True, check=True,
     )
     return set((done.stdout + done.stderr).split("\n")) - {""}
 
 
-def accepts(tool, verb, option):
+def accepts(verb, option):
     """The last word is wrong usage in any case, so the verb is never run."""
-    words = [tool, verb, option, "--no-such-option", "--no-such-option"]
+    words = [project.COMMAND, verb, option, "--no-such-option", "--no-such-option"]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     return "not an option" not in done.stderr and f"{option}: unknown option" not in done.stderr
 
 
-def bash_faults(path, tool):
-    offers = {verb: bash_offers(path, ["redlock", verb, "-"]) for verb in VERBS}
+@pytest.mark.parametrize("shell", FILES)
+def test_the_shell_can_parse_its_file(shell):
+    done = subprocess.run([shell, "-n", completion(shell)], capture_output=True, check=False)
+    assert (done.returncode, done.stderr) == (0, b"")
+
+
+@pytest.mark.skipif(not project.has("cli"), reason="this build has no redlock command")
+def test_bash_offers_exactly_the_options_that_each_verb_accepts():
+    offers = {verb: bash_offers(["redlock", verb, "-"]) for verb in VERBS}
     everything = set().union(*offers.values())
     for verb in VERBS:
-        wrong = offers[verb] ^ {option for option in everything if accepts(tool, verb, option)}
-        if wrong:
-            yield f"{path.name}: {verb}: offered or accepted, and not both: {sorted(wrong)}"
-    for words, wanted, how in BASH:
-        offered = bash_offers(path, words)
-        if not (offered == wanted if how == "all" else offered >= wanted):
-            yield f"{path.name}: {words}: offered {sorted(offered)[:9]}"
+        assert offers[verb] == {option for option in everything if accepts(verb, option)}, verb
 
 
-def fish_faults(path):
+@pytest.mark.parametrize("words, wanted, how", BASH, ids=[" ".join(row[0]) for row in BASH])
+def test_bash_completes_a_line(words, wanted, how):
+    offered = bash_offers(words)
+    assert (offered if how == "all" else offered & wanted) == wanted
+
+
+def test_fish_completes_lines():
+    fish = ["fish", "--no-config", "-c", 'source $argv[1]; complete -C "$argv[2]"']
     for line, wanted in FISH:
-        done = subprocess.run(
-            ["fish", "--no-config", "-c", 'source $argv[1]; complete -C "$argv[2]"', path, line],
-            capture_output=True, text=True, check=True,
-        )
-        offered = {offer.split("\t")[0] for offer in done.stdout.splitlines()}
-        if offered != wanted:
-            yield f"{path.name}: {line}: offered {sorted(offered)[:9]} {done.stderr}"
+        offers = subprocess.check_output([*fish, completion("fish"), line], text=True)
+        assert {offer.split("\t")[0] for offer in offers.splitlines()} == wanted, line
 
 
-def zsh_faults(place):
+def test_zsh_completes_lines(place):
     """zsh completes only at a terminal."""
-    with tempfile.TemporaryDirectory(prefix="redlock-zsh-") as name:
-        home = pathlib.Path(name)
-        (home / ".zshrc").write_text(ZSHRC, encoding="utf-8")
-        env = {**os.environ, "ZDOTDIR": name, "PLACE": str(place.resolve()), "TERM": "dumb"}
-        keyboard, terminal = pty.openpty()
-        keys = "".join(f"{line}\t\n" for line, _ in ZSH)
-        os.write(keyboard, f"{keys}exit\n".encode())
-        subprocess.run(
-            ["zsh", "--no-globalrcs", "-i"], stdin=terminal, stdout=terminal, stderr=terminal,
-            env=env, cwd=home, start_new_session=True, timeout=60, check=False,
-        )
-        os.close(terminal)
-        os.close(keyboard)
-        words = (home / "words").read_text(encoding="utf-8").split()
-    if words != [word for _, word in ZSH]:
-        yield f"{FILES['zsh']}: completed to {words}"
-
-
-def read_faults(place):
-    for shell, name in FILES.items():
-        if shutil.which(shell) is None:
-            print(f"{name}: not read, {shell} is not installed")
-            continue
-        done = subprocess.run(
-            [shell, "-n", place / name], capture_output=True, text=True, check=False
-        )
-        if done.returncode != 0 or done.stderr:
-            yield f"{name}: {shell}: {done.stderr}"
-
-
-def main():
-    place, tool = pathlib.Path(sys.argv[1]), sys.argv[2]
-    faults = list(read_faults(place))
-    if shutil.which("bash"):
-        faults += bash_faults(place / FILES["bash"], tool)
-    if shutil.which("zsh"):
-        faults += zsh_faults(place)
-    if shutil.which("fish"):
-        faults += fish_faults(place / FILES["fish"])
-    print(*faults, sep="\n")
-    print(f"{len(faults)} faults")
-    sys.exit(1 if faults else 0)
-
-
-main()
+    (place / ".zshrc").write_text(ZSHRC, encoding="utf-8")
+    env = {**os.environ, "ZDOTDIR": place, "PLACE": completion("zsh").parent, "TERM": "dumb"}
+    keyboard, terminal = pty.openpty()
+    keys = "".join(f"{line}\t\n" for line, _ in ZSH)
+    os.write(keyboard, f"{keys}exit\n".encode())
+    subprocess.run(
+        ["zsh", "--no-globalrcs", "-i"], stdin=terminal, stdout=terminal, stderr=terminal,
+        env=env, start_new_session=True, timeout=60, check=False,
+    )
+    os.close(terminal)
+    os.close(keyboard)
+    assert (place / "words").read_text(encoding="utf-8").split() == [word for _, word in ZSH]

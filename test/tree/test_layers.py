@@ -1,18 +1,26 @@
-#!/usr/bin/env python3
-"""Each #include stays within what its folder may depend on, and no header includes itself.
+"""Includes and calls only go down the layers that the tables of lib/README.md list.
 
-usage: check_includes.py SOURCE_ROOT
+What has to go up (answers, alarms, events) goes through function pointers that the upper file hands
+down: a lower file that names a function of an upper one counts as calling it.
 """
 
-import pathlib
+import collections
 import re
-import sys
+import subprocess
+
+import pytest
+
+import manual
+import project
+from project import BUILD, ROOT
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 
-# The folders of the library from the top down, as in lib/README.md. Each may include those below it.
-LAYERS = ["lib/blocking", "lib/lock", "lib/inspect", "lib/client", "lib/config", "lib/redis",
-          "lib/core", "lib/text"]
+# The first table has the layers from the top down, and the second has the platforms.
+LAYERS, PLATFORMS = (
+    [f"lib/{name.removesuffix('/')}" for (name,) in table.names]
+    for table in manual.tables("lib/README.md") if table.title == "Directory"
+)
 # A folder, and the folders whose headers it may include.
 FOLDERS = {layer: {"include", *LAYERS[i:]} for i, layer in enumerate(LAYERS)}
 FOLDERS["lib/blocking"].add("lib/system")
@@ -51,8 +59,8 @@ CORE_SYSTEM = set(
 # What the public header may ask of its user's compiler.
 PUBLIC_SYSTEM = set("stdbool stddef stdint".split())
 PUBLIC_CPP = set(
-    "chrono cstdlib exception functional initializer_list memory mutex stdexcept string string_view "
-    "type_traits utility vector".split()
+    "chrono cstdlib exception functional initializer_list memory mutex stdexcept string "
+    "string_view type_traits utility vector".split()
 )
 # Pieces of the core that are arithmetic and bookkeeping alone, and know of no lock or node.
 PURE = {"validity", "backoff", "lists", "round", "sort", "timers"}
@@ -128,7 +136,7 @@ class Tree:
 
         def walk(path, trail):
             if path in trail:
-                circle = [step.name for step in trail[trail.index(path) :]] + [path.name]
+                circle = [step.name for step in trail[trail.index(path):]] + [path.name]
                 self.fault(path, "includes itself: " + " -> ".join(circle))
             elif path not in done:
                 done.add(path)
@@ -139,16 +147,93 @@ class Tree:
             walk(path, [])
 
 
-def main():
-    tree = Tree(pathlib.Path(sys.argv[1]).resolve())
-    count = 0
+def test_the_tables_name_every_directory_of_the_library():
+    directories = {f"lib/{path.parent.name}" for path in ROOT.glob("lib/*/*.[ch]")}
+    assert sorted(LAYERS + PLATFORMS) == sorted(directories)
+
+
+def test_each_include_is_allowed_and_no_header_includes_itself():
+    tree = Tree(ROOT)
     for path in tree.files():
         tree.check_file(path)
-        count += 1
     tree.check_circles()
-    print(f"{count} files, {len(tree.faults)} wrong includes")
-    print("\n".join(tree.faults))
-    sys.exit(1 if tree.faults or count == 0 else 0)
+    assert tree.quoted
+    assert not tree.faults, "\n".join(tree.faults)
 
 
-main()
+def source_of(top, member):
+    """The source of an object that was compiled in the directory @top. For lib/core/lock.c, Meson
+    writes core_lock.c.o, or .._lib_core_lock.c.o if it is compiled for the command."""
+    name = member.rpartition("/")[2].removesuffix(".o")
+    if name.startswith(".._lib_"):
+        top, name = "lib", name.removeprefix(".._lib_")
+    name = name.replace("_", "/", 2 if name.startswith(("core_group_", "redis_group_")) else 1)
+    return f"{top}/{name}"
+
+
+@pytest.fixture(scope="module")
+def calls():
+    """{file: {file that it calls: the symbols that it uses there}}"""
+    archives = {"lib": [BUILD / "lib/libredlock.a"]}
+    if project.has("cli"):
+        archives["cli"] = [BUILD / "cli/libcli_parts.a", BUILD / "test/tree/libcli_main.a"]
+    defined, used = {}, []
+    for top, paths in archives.items():
+        for line in subprocess.check_output(["nm", *paths], text=True).splitlines():
+            if line.endswith(":"):
+                source = source_of(top, line[:-1])
+            elif re.search(" [TDRB] ", line):
+                defined[line.split()[-1]] = source
+            elif " U " in line:
+                used.append((source, line.split()[-1]))
+    calls = collections.defaultdict(lambda: collections.defaultdict(list))
+    for source, name in used:
+        if name in defined:
+            calls[source][defined[name]].append(name)
+    return calls
+
+
+def shortest_cycle(calls, start):
+    """The files from @start back to it, or None."""
+    trails, seen = [[start]], set()
+    for trail in trails:
+        for target in calls[trail[-1]]:
+            if target == start:
+                return trail
+            if target not in seen:
+                seen.add(target)
+                trails.append(trail + [target])
+    return None
+
+
+def test_no_files_call_each_other_even_indirectly(calls):
+    assert calls
+    for source in sorted(calls):
+        cycle = shortest_cycle(calls, source)
+        assert not cycle, "merge these files, or reverse one call:\n" + "\n".join(
+            f"{caller} calls {called}: {', '.join(calls[caller][called])}"
+            for caller, called in zip(cycle, cycle[1:] + cycle[:1])
+        )
+
+
+def core_rows():
+    (table,) = (table for table in manual.tables("lib/README.md") if table.heading == "The core")
+    return [[f"lib/core/{name}" for name in row] for row in table.names]
+
+
+def test_the_table_of_the_core_names_each_source_once_and_only_files_that_exist():
+    named = [name for row in core_rows() for name in row]
+    sources = [str(path.relative_to(ROOT)) for path in ROOT.glob("lib/core/**/*.c")]
+    assert not [name for name in named if not (ROOT / name).is_file()]
+    assert not [name for name in sources if named.count(name) != 1]
+
+
+def test_no_file_of_the_core_calls_one_in_a_higher_row(calls):
+    row_of = {name: number for number, row in enumerate(core_rows()) for name in row}
+    assert calls["lib/core/steps.c"] and calls["lib/core/group/group.c"]
+    upward = [
+        f"{caller} calls {called}: {', '.join(symbols)}"
+        for caller in row_of for called, symbols in calls[caller].items()
+        if called in row_of and row_of[called] < row_of[caller]
+    ]
+    assert not upward, "\n".join(upward)

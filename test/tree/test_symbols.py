@@ -1,13 +1,35 @@
-#!/usr/bin/env python3
 """The library exports what the public headers declare, under the versions of the map, and no more.
 The static one, which cannot hide its inner names, has none that could meet a program's own.
 
-usage: check_symbols.py NM LIBREDLOCK.SO LIBREDLOCK.A REDLOCK.MAP HEADER...
+The library calls nothing that would disturb the program that uses it: it does not exit or start
+a process, write to a stream, handle signals or sleep. Nor does it use predictable random numbers
+or a clock that can be set.
 """
 
 import re
 import subprocess
-import sys
+
+from project import BUILD, LIBRARY, ROOT
+
+ARCHIVE = BUILD / "lib/libredlock.a"
+FORBIDDEN = {
+    "ends the process": "exit _exit _Exit quick_exit abort atexit on_exit",
+    "starts a process": "fork vfork clone system popen execve execv execvp execl posix_spawn",
+    "writes to a stream": "printf fprintf vprintf vfprintf dprintf vdprintf puts fputs putchar "
+    "putc fputc fwrite perror psignal syslog openlog stdout stderr",
+    "touches a signal": "signal sigaction sigprocmask pthread_sigmask raise kill alarm setitimer",
+    "can be guessed": "rand rand_r srand random srandom drand48 lrand48 mrand48",
+    "is a clock in seconds, or of a place": "time ftime gettimeofday localtime localtime_r mktime",
+    "sleeps": "sleep usleep nanosleep clock_nanosleep pause select poll gethostbyname",
+    "changes what is the program's": "setenv putenv unsetenv setlocale chdir umask setrlimit",
+}
+ALLOWED = {
+    # The library's own threads take no signals, so those are blocked while it starts one.
+    ("pthread_sigmask", "system_thread.c.o"),
+    # fork() waits for a bounded time until those threads hold no lock.
+    ("nanosleep", "system_fork_gate.c.o"),
+}
+FORTIFIED = re.compile(r"^__(\w+)_chk$")
 
 
 def declared(paths):
@@ -37,37 +59,46 @@ def defined(*command):
     return [line.split()[1:] for line in lines if len(line.split()) == 3]
 
 
-def exported(nm, path):
+def exported(path):
     names = {}
-    for kind, symbol in defined(nm, "-D", "--defined-only", path):
+    for kind, symbol in defined("nm", "-D", "--defined-only", path):
         name, _, version = symbol.partition("@")
         if kind != "A":  # Not the name of a version itself.
             names[name] = version.lstrip("@")
     return names
 
 
-def main():
-    nm, library, archive, version_map, *headers = sys.argv[1:]
-    wanted = declared(headers)
-    nodes = mapped(version_map)
-    found = exported(nm, library)
-    listed = set().union(*nodes.values())
-    faults = [f"{name} is exported, but no header declares it" for name in set(found) - wanted]
-    faults += [f"{name} is declared, but not exported" for name in wanted - set(found)]
-    faults += [f"{name} is declared, but not in the map" for name in wanted - listed]
-    faults += [f"{name} is in the map, but not declared" for name in listed - wanted]
+def test_the_headers_the_map_and_the_shared_library_have_the_same_functions():
+    wanted = declared(ROOT.glob("include/redlock/*.h"))
+    nodes = mapped(ROOT / "lib/redlock.map")
+    found = exported(LIBRARY)
+    assert found and set(found) == wanted
+    assert set().union(*nodes.values()) == wanted
     for name, version in found.items():
-        if name not in nodes.get(version, set()):
-            faults.append(f"{name} is exported under '{version}', which the map does not say")
-    for _, name in defined(nm, "-g", "--defined-only", archive):
-        if not name.startswith(("redlock_", "rlk_")):
-            faults.append(f"{name} of the static library is not a name of ours")
-    for name in wanted:
-        if not name.startswith("redlock_"):
-            faults.append(f"{name} is declared, and not a name of ours")
-    print(f"{len(found)} symbols exported, {len(wanted)} declared")
-    print("\n".join(sorted(faults)))
-    sys.exit(1 if faults or not found else 0)
+        assert name in nodes.get(version, ()), f"it is exported under '{version}'"
+        assert name.startswith("redlock_")
 
 
-main()
+def test_the_static_library_has_only_names_of_ours():
+    for _, name in defined("nm", "-g", "--defined-only", ARCHIVE):
+        assert name.startswith(("redlock_", "rlk_"))
+
+
+def test_the_library_makes_no_forbidden_call():
+    listed = subprocess.check_output(["nm", "-u", ARCHIVE], text=True)
+    used, member = set(), ""
+    for line in listed.splitlines():
+        if line.endswith(":"):
+            member = line[:-1]
+        elif re.match(r"\s+[Uw] ", line):
+            name = line.split()[-1].partition("@")[0]
+            if (name, member) not in ALLOWED:
+                used.add(name)
+    plain = {FORTIFIED.sub(r"\1", name) for name in used}
+    faults = [
+        f"{name}: {what}"
+        for what, names in FORBIDDEN.items()
+        for name in names.split()
+        if name in plain
+    ]
+    assert used and not faults

@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Everything that is released reports the version of the public header, and
 debian/libredlock0.symbols has the symbols of lib/redlock.map.
-
-usage: check_versions.py SOURCE_ROOT BUILD_ROOT
 """
 
 import importlib.metadata
@@ -12,7 +9,11 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
+
+import pytest
+
+import project
+from project import BUILD, ROOT
 
 
 def first(pattern, path):
@@ -35,67 +36,50 @@ def output(*command, cwd=None):
     return subprocess.run(command, cwd=cwd, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def built_versions(build):
-    """What the build reports. The command and the manual pages are optional parts of it."""
+VERSION = first(r'^#define REDLOCK_VERSION "(.*)"$', ROOT / "include/redlock/redlock.h")
+
+
+def test_the_library_and_its_pkg_config_file_have_the_version():
     # meson links libredlock.so.0 to the file that has the full version in its name.
-    library = (build / "lib/libredlock.so.0").resolve()
-    yield "the library's file name", library.name.removeprefix("libredlock.so.")
-    yield "pkg-config", first(r"^Version: (.*)$", build / "meson-private/redlock.pc")
-    if (build / "cli/redlock").exists():
-        yield "redlock --version", output(build / "cli/redlock", "--version").split()[1]
-    installed = json.loads((build / "meson-info/intro-installed.json").read_text(encoding="utf-8"))
-    for page in map(pathlib.Path, installed):
+    assert project.LIBRARY.resolve().name == f"libredlock.so.{VERSION}"
+    assert first(r"^Version: (.*)$", BUILD / "meson-private/redlock.pc") == VERSION
+
+
+@pytest.mark.skipif(not project.has("cli"), reason="this build has no redlock command")
+def test_the_command_has_the_version():
+    assert output(project.COMMAND, "--version").split()[1] == VERSION
+
+
+@pytest.mark.skipif(not project.has("man"), reason="this build has no manual pages")
+def test_the_manual_pages_have_the_version():
+    for page in map(pathlib.Path, project.introspect("installed")):
         # The pages that only refer to another one have no footer.
-        if page.parent == build / "docs/man" and not first(r"^(\.so) ", page):
-            yield page.name, first(r'^\.TH .* "libredlock ([^"]*)"', page)
+        if page.parent == BUILD / "docs/man" and not first(r"^(\.so) ", page):
+            assert first(r'^\.TH .* "libredlock ([^"]*)"', page) == VERSION, page.name
 
 
-def package_versions(root, work):
-    """What the packages report, made by the code that makes the released ones."""
-    if shutil.which("dpkg-parsechangelog"):
-        debian = output("dpkg-parsechangelog", "--show-field", "Version", cwd=root)
-        yield "the Debian packages", debian.rpartition("-")[0]
+@pytest.mark.skipif(not shutil.which("dpkg-parsechangelog"), reason="dpkg-dev is not installed")
+def test_the_debian_packages_have_the_version():
+    debian = output("dpkg-parsechangelog", "--show-field", "Version", cwd=ROOT)
+    assert debian.rpartition("-")[0] == VERSION
 
+
+def test_the_wheel_has_the_version(place):
     pack = "import sys, build_redlock; print(build_redlock.build_wheel(sys.argv[1]))"
-    wheel = output(sys.executable, "-B", "-c", pack, work, cwd=root / "python").strip()
-    yield "the wheel's file name", wheel.split("-")[1]
-    (package,) = importlib.metadata.distributions(path=[str(work / wheel)])
-    yield "the wheel's metadata", package.version
-
-    npm = """. tools/package/debian.sh; . tools/package/npm.sh
-        npm_files . "$(package_version)" /dev/null "$1" """
-    output("bash", "-euc", npm, "bash", work, cwd=root)
-    manifest = json.loads((work / "package.json").read_text(encoding="utf-8"))
-    yield "the npm package", manifest["version"]
+    wheel = output(sys.executable, "-B", "-c", pack, place, cwd=ROOT / "python").strip()
+    assert wheel.split("-")[1] == VERSION
+    (package,) = importlib.metadata.distributions(path=[str(place / wheel)])
+    assert package.version == VERSION
 
 
-def main():
-    root, build = (pathlib.Path(name).resolve() for name in sys.argv[1:])
-    version = first(r'^#define REDLOCK_VERSION "(.*)"$', root / "include/redlock/redlock.h")
-    with tempfile.TemporaryDirectory(prefix="redlock-versions-") as work:
-        reported = dict([*built_versions(build), *package_versions(root, pathlib.Path(work))])
-    print("checked:", ", ".join(reported))
-    faults = [
-        f"{name} has version {found}, and this is {version}"
-        for name, found in reported.items()
-        if found != version
-    ]
-    symbols = dict(
-        re.findall(
-            r"^ (\S+@\S+) (\S+)$",
-            (root / "debian/libredlock0.symbols").read_text(encoding="utf-8"),
-            re.MULTILINE,
-        )
-    )
-    wanted = set(mapped(root / "lib/redlock.map"))
-    faults += [f"{name}: not in debian/libredlock0.symbols" for name in wanted - set(symbols)]
-    faults += [f"{name}: not in lib/redlock.map" for name in set(symbols) - wanted]
+def test_the_npm_package_has_the_version():
+    manifest = output("tools/package/npm_package.sh", "manifest", VERSION, cwd=ROOT)
+    assert json.loads(manifest)["version"] == VERSION
+
+
+def test_debian_lists_the_symbols_of_the_map_and_none_from_a_later_version():
+    text = (ROOT / "debian/libredlock0.symbols").read_text(encoding="utf-8")
+    symbols = dict(re.findall(r"^ (\S+@\S+) (\S+)$", text, re.MULTILINE))
+    assert symbols and set(symbols) == set(mapped(ROOT / "lib/redlock.map"))
     for name, since in symbols.items():
-        if numbers(since) > numbers(version):
-            faults.append(f"{name}: since {since}, and this is {version}")
-    print(*sorted(faults), sep="\n")
-    print(f"version {version}, {len(symbols)} symbols, {len(faults)} faults")
-    sys.exit(1 if faults or not version or not symbols else 0)
-
-
-main()
+        assert numbers(since) <= numbers(VERSION), name
