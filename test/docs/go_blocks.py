@@ -4,10 +4,10 @@ cgo. A block without `package` is the inside of a function that has `ctx` and `s
 
 import os
 import re
-import shutil
 import subprocess
 
-OLDEST = 19  # Go 1.19
+from project import ROOT
+
 MODULE = """module documents
 
 go 1.19
@@ -41,17 +41,6 @@ func block(ctx context.Context, servers *redlock.Client) error {{
 IMPORTS = ("context", "crypto/tls", "errors", "fmt", "log", "os", "os/exec", "redlock", "time")
 
 
-def obstacle():
-    """Why no Go can be built here, or nothing."""
-    if not shutil.which("go"):
-        return "no go"
-    version = subprocess.run(["go", "version"], capture_output=True, text=True, check=False)
-    if version.returncode != 0:
-        return "go version fails"
-    number = re.search(r"\bgo1\.(\d+)", version.stdout)
-    return f"a Go older than 1.{OLDEST}" if number and int(number[1]) < OLDEST else ""
-
-
 def program_of(code):
     if re.search(r"^package ", code, re.MULTILINE):
         return code
@@ -60,41 +49,15 @@ def program_of(code):
     return PROGRAM.format(imports="\n".join(imports), code=code)
 
 
-class Programs:
-    """Built and run when all documents are read."""
-
-    def __init__(self, package, folder):
-        self.package, self.folder, self.pages = package, folder, {}
-
-    def add(self, path, code):
-        name = f"{path.stem}{len(self.pages)}"
-        self.pages[name] = path, code
-        (self.folder / "src" / name).mkdir(parents=True)
-        (self.folder / "src" / name / "main.go").write_text(program_of(code), encoding="utf-8")
-
-    def build(self):
-        """Returns what is wrong, if anything."""
-        (self.folder / "src/go.mod").write_text(MODULE.format(self.package), encoding="utf-8")
-        env = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false"}
-        # These halve the time that it takes to compile the core with an empty cache.
-        env["GOGC"] = "400"
-        quick = ["-gcflags=all=-l -dwarf=false", "-ldflags=-s -w"]
-        done = subprocess.run(
-            ["go", "build", *quick, "-o", f"{self.folder}/", "./..."], cwd=self.folder / "src",
-            capture_output=True, text=True, env={**os.environ, **env}, check=False,
-        )
-        return done.stderr if done.returncode != 0 else None
-
-    def faults(self, run):
-        """Pairs of a page and what is wrong there. run() starts a program, and returns the same."""
-        if obstacle():
-            print("no Go is built:", obstacle())
-            return
-        fault = self.build() if self.pages else None
-        if fault:
-            yield self.package, fault
-            return
-        for name, (path, code) in self.pages.items():
-            fault = run(code, self.folder / name)
-            if fault:
-                yield path, f"{name}: {fault}"
+def build(programs, folder):
+    """Builds each of @programs, which maps names to blocks, as the executable @folder/NAME."""
+    for name, code in programs.items():
+        (folder / "src" / name).mkdir(parents=True)
+        (folder / "src" / name / "main.go").write_text(program_of(code), encoding="utf-8")
+    (folder / "src/go.mod").write_text(MODULE.format(ROOT / "go"), encoding="utf-8")
+    env = {"CGO_ENABLED": "0", "GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false"}
+    # These halve the time that it takes to compile the core with an empty cache.
+    env["GOGC"] = "400"
+    quick = ["-gcflags=all=-l -dwarf=false", "-ldflags=-s -w"]
+    subprocess.run(["go", "build", *quick, "-o", f"{folder}/", "./..."], cwd=folder / "src",
+                   env={**os.environ, **env}, check=True)

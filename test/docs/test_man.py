@@ -1,21 +1,24 @@
-#!/usr/bin/env python3
 """The manual pages are complete: each public function of the headers is named in one page that has
-its prototype and its errors; each member, constant, verb and exit status has its text; and what scdoc
-makes of the pages is shown without complaints.
-
-usage: check_man.py SOURCE_ROOT SCDOC|"" [REDLOCK]
+its prototype and its errors; each member, constant, verb and exit status has its text; and what
+scdoc makes of the pages is shown without complaints.
 """
 
-import importlib
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 import sys
 
+import pytest
+
+import from_headers
+import from_help
+import project
+from project import ROOT
+
 # scdoc ends each paragraph with an empty one.
 HARMLESS = "skipping paragraph macro"
+HEADERS = [path.read_text(encoding="utf-8") for path in ROOT.glob("include/redlock/*.h")]
 
 
 def squeeze(text):
@@ -30,7 +33,7 @@ def functions(header):
         before = before.rstrip()
         comment = ""
         if before.endswith("*/"):
-            comment = before[before.rindex("/*") :]
+            comment = before[before.rindex("/*"):]
         yield re.search(r"(\w+)\s*\(", match.group(1)).group(1), squeeze(match.group(1)), comment
 
 
@@ -41,7 +44,7 @@ def members(header):
         for line in (line.strip() for line in body.split(";")):
             pointer = re.search(r"\(\*(\w+)\)", line)
             if line:
-                yield pointer.group(1) if pointer else re.search(r"(\w+)(\[[^]]+\])?$", line).group(1)
+                yield (pointer or re.search(r"(\w+)(\[[^]]+\])?$", line)).group(1)
     for body in re.findall(r"^enum \w+ \{\n(.*?)^\};", bare, re.MULTILINE | re.DOTALL):
         yield from re.findall(r"^\s*(REDLOCK_\w+)", body, re.MULTILINE)
     for name in re.findall(r"^\tX\((\w+),", bare, re.MULTILINE):
@@ -53,11 +56,9 @@ class Pages:
 
     def __init__(self, root):
         place = root / "docs/man"
-        sys.path.insert(0, str(root / "tools/generate"))
-        from_headers = importlib.import_module("from_headers")
         headers = sorted((root / "include/redlock").iterdir())
         self.text = {path.stem: path.read_text(encoding="utf-8") for path in place.glob("*.scd")}
-        self.text["redlock.1"] = importlib.import_module("from_help").source(
+        self.text["redlock.1"] = from_help.source(
             place / "redlock.1.scd", sorted((root / "cli/help").glob("*.txt"))
         )
         for name, text in from_headers.sources(headers).items():
@@ -72,89 +73,71 @@ class Pages:
         return [page for page in self.text if function in self.named(page)]
 
 
-def function_faults(pages, header):
-    for name, prototype, comment in functions(header):
+@pytest.fixture(scope="module")
+def pages():
+    return Pages(ROOT)
+
+
+def test_each_function_is_in_one_page_with_its_prototype_and_errors(pages):
+    declared = [function for header in HEADERS for function in functions(header)]
+    assert declared
+    for name, prototype, comment in declared:
         found = pages.of(name)
-        if len(found) != 1:
-            yield f"{name}: in {len(found)} pages by its name"
-            continue
+        assert len(found) == 1, name
         text = pages.text[found[0]]
-        if prototype not in squeeze(text):
-            yield f"{found[0]}: not there: {prototype}"
+        assert prototype in squeeze(text), found[0]
         for error in sorted(set(re.findall(r"REDLOCK_E\w+", comment))):
-            if not re.search(rf"\b{error}\b", text):
-                yield f"{found[0]}: {name} may give {error}"
+            assert re.search(rf"\b{error}\b", text), f"{found[0]}: {name} may give {error}"
 
 
-def member_faults(pages, header):
+def test_each_member_and_constant_has_a_comment(pages):
     everything = "\n".join(text for page, text in pages.text.items() if page.endswith(".3"))
-    for name in members(header):
+    for name in (name for header in HEADERS for name in members(header)):
         told = re.findall(rf"\*{name}\*(?!\()[^\n]*\n(\t\S)?", everything)
-        if not all(told or [""]):
-            yield f"{name}: has no comment"
+        assert told and all(told), name
 
 
-def source_faults(pages, root):
-    """Each verb and exit status of the command has an entry."""
+def test_each_verb_and_exit_status_has_an_entry(pages):
     page = pages.text["redlock.1"]
     main, codes = (
-        (root / "cli" / name).read_text(encoding="utf-8") for name in ("main.c", "tool.h")
+        (ROOT / "cli" / name).read_text(encoding="utf-8") for name in ("main.c", "tool.h")
     )
     terms = "\n".join(re.findall(r"^(\*.*)\n\t\S", page, re.MULTILINE))
     for verb in re.findall(r'\.name = "(\w+)"', main):
-        if f"*redlock* *{verb}*" not in page:
-            yield f"redlock.1: not there: {verb}"
+        assert f"*redlock* *{verb}*" in page
     for code in re.findall(r"CODE_\w+ = (\d+)", codes):
-        if not re.search(rf"^\*{code}\b", terms, re.MULTILINE):
-            yield f"redlock.1: not there: exit code {code}"
+        assert re.search(rf"^\*{code}\b", terms, re.MULTILINE), f"exit code {code}"
 
 
-def tool_faults(root, tool):
-    """The tool prints the files from which its page is made."""
-    for path in sorted((root / "cli/help").glob("*.txt")):
+@pytest.mark.skipif(not project.has("cli"), reason="this build has no redlock command")
+def test_the_command_prints_the_files_from_which_its_page_is_made():
+    for path in sorted((ROOT / "cli/help").glob("*.txt")):
         words = [] if path.stem == "redlock" else [path.stem]
-        done = subprocess.run([tool, *words, "--help"], capture_output=True, text=True, check=False)
-        if done.stdout != importlib.import_module("from_help").help_text(path):
-            yield f"{path.name}: the tool prints another text"
+        printed = subprocess.check_output([project.COMMAND, *words, "--help"], text=True)
+        assert printed == from_help.help_text(path), path.name
 
 
-def show_faults(pages, scdoc):
-    viewer = ["groff", "-ww", "-z", "-man", "-Tutf8", "-P-c"] if shutil.which("groff") else None
+@pytest.mark.skipif(not shutil.which("scdoc"), reason="scdoc is not installed")
+def test_the_pages_are_made_and_shown_without_complaints(pages):
+    made = {}
+    for page, text in pages.text.items():
+        done = subprocess.run(["scdoc"], input=text, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, f"{page}: {done.stderr}"
+        made[page] = done.stdout
     if shutil.which("mandoc"):
         viewer = ["mandoc", "-Tlint", "-Wwarning"]
-    if not scdoc:
-        print("not made: scdoc is not installed")
-        return
-    for page, text in pages.text.items():
-        made = subprocess.run([scdoc], input=text, capture_output=True, text=True, check=False)
-        if made.returncode != 0:
-            yield f"{page}: {made.stderr}"
-        elif viewer:
-            env = {**os.environ, "LC_ALL": "C.UTF-8"}
-            shown = subprocess.run(
-                viewer, input=made.stdout, capture_output=True, text=True, env=env, check=False
-            )
-            for line in (shown.stdout + shown.stderr).splitlines():
-                if HARMLESS not in line:
-                    yield f"{page}: {line}"
-    if viewer is None:
-        print("not shown: neither mandoc nor groff is installed")
+    elif shutil.which("groff"):
+        viewer = ["groff", "-ww", "-z", "-man", "-Tutf8", "-P-c"]
+    else:
+        pytest.skip("neither mandoc nor groff is installed")
+    env = {**os.environ, "LC_ALL": "C.UTF-8"}
+    for page, text in made.items():
+        shown = subprocess.run(
+            viewer, input=text, capture_output=True, text=True, env=env, check=False)
+        for line in (shown.stdout + shown.stderr).splitlines():
+            assert HARMLESS in line, f"{page}: {line}"
 
 
-def main():
-    root, scdoc = pathlib.Path(sys.argv[1]), sys.argv[2]
-    pages = Pages(root)
-    faults = [*show_faults(pages, scdoc), *source_faults(pages, root)]
-    count = 0
-    for path in (root / "include/redlock").glob("*.h"):
-        header = path.read_text(encoding="utf-8")
-        count += len(list(functions(header)))
-        faults += [*function_faults(pages, header), *member_faults(pages, header)]
-    if len(sys.argv) > 3:
-        faults += tool_faults(root, sys.argv[3])
-    print(*faults, sep="\n")
-    print(f"{len(pages.text)} pages, {count} functions, {len(faults)} faults")
-    sys.exit(1 if faults or not count else 0)
-
-
-main()
+def test_the_api_reference_is_up_to_date():
+    command = ["tools/generate/api_reference.py", "--check", "include/redlock", "docs/api.md"]
+    subprocess.run([sys.executable, *command], cwd=ROOT, check=True)

@@ -1,32 +1,34 @@
-#!/usr/bin/env python3
 """docs/protocol.md is what goes over the wire: it names each of the library's scripts, and its
-conversations, and those of test/docs/conversations.md, are held word for word between the tool and this
-program, which plays the server.
+conversations, and those of test/docs/conversations.md, are held word for word between the tool and
+this file, which plays the server.
 
-usage: check_protocol.py SOURCE_ROOT REDLOCK
-
-A conversation is a command line ("$ redlock ... = EXIT CODE"), then what the tool sends ("> WORD...")
-and what it is answered ("< +OK", :1, nil, "text", [...], -ERR text). "> (logs in)" stands for the
-first conversation's log-in without a password, "(input ends)" for the end of the tool's standard
-input. ">>" and "<<" are the same on a second connection, which is made when it is spoken of first;
-"(polls until it is subscribed)" stands for more attempts that are refused. Among the words, and in
-replies, <name> is any token, number or text that is the same wherever it stands, <text of x> a
-script and <sha1 of x> its digest.
+A conversation is a command line ("$ redlock ... = EXIT CODE"), then what the tool sends
+("> WORD...") and what it is answered ("< +OK", :1, nil, "text", [...], -ERR text). "> (logs in)"
+stands for the first conversation's log-in without a password, "(input ends)" for the end of the
+tool's standard input. ">>" and "<<" are the same on a second connection, which is made when it is
+spoken of first; "(polls until it is subscribed)" stands for more attempts that are refused. Among
+the words, and in replies, <name> is any token, number or text that is the same wherever it stands,
+<text of x> a script and <sha1 of x> its digest.
 """
 
+import functools
 import os
-import pathlib
 import re
 import shlex
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/generate"))
-import generate_scripts  # noqa: E402
-import servers  # noqa: E402
+import pytest
 
+import generate_scripts
+import manual
+import project
+
+PAPER = "docs/protocol.md"
+CONVERSATIONS = [
+    *manual.blocks(PAPER, "conversation"),
+    *manual.blocks("test/docs/conversations.md", "conversation"),
+]
 PATIENCE_S = 30
 LOGIN = [
     "> HELLO 2 SETNAME redlock<identity>",
@@ -62,11 +64,14 @@ NAMED = {
 }
 NAME = re.compile(r"<(([A-Za-z]+)\d?)>")
 
+needs_cli = pytest.mark.skipif(not project.has("cli"), reason="this build has no redlock command")
+
 
 class Fault(Exception):
     pass
 
 
+@functools.cache
 def all_scripts():
     """Text and digest of each script, by name."""
     return {
@@ -75,19 +80,17 @@ def all_scripts():
     }
 
 
-def check_scripts(paper, scripts):
-    for name in scripts:
-        if f"`{name}`" not in paper:
-            raise Fault(f"script {name}: docs/protocol.md does not name it")
+def test_the_paper_names_each_script():
+    assert all_scripts()
+    assert not [name for name in all_scripts() if f"`{name}`" not in manual.text(PAPER)]
 
 
-def check_baseline(root, scripts):
+def test_the_release_script_begins_as_that_of_the_baseline():
     """The benchmark's baseline client must make the servers do the same work as the library."""
-    source = (root / "bench/c/baseline_io.c").read_text(encoding="utf-8")
+    source = (project.ROOT / "bench/c/baseline_io.c").read_text(encoding="utf-8")
     literal = re.search(r"baseline_release_script\[\] =((?:\s*\"(?:[^\"\\]|\\.)*\")+);", source)
     text = "".join(re.findall(r'"((?:[^"\\]|\\.)*)"', literal.group(1)))
-    if not scripts["release"][0].startswith(text.encode().decode("unicode_escape")):
-        raise Fault("bench/c/baseline_io.c: its release does not begin as the library's")
+    assert all_scripts()["release"][0].startswith(text.encode().decode("unicode_escape"))
 
 
 # ---- Bytes ---------------------------------------------------------------------------------------
@@ -110,13 +113,13 @@ def reply_bytes(text):
     quoted = re.match(r'"((?:[^"\\]|\\.)*)"', text)
     if quoted:
         word = quoted.group(1).encode().decode("unicode_escape").encode()
-        return bulk(word), text[quoted.end() :]
+        return bulk(word), text[quoted.end():]
     if text.startswith("nil"):
         return b"$-1\r\n", text[3:]
     line = re.match(r":-?\d+|[+-].*", text)
     if not line:
         raise Fault(f"no reply: {text}")
-    return line.group().encode() + b"\r\n", text[line.end() :]
+    return line.group().encode() + b"\r\n", text[line.end():]
 
 
 def read_command(stream):
@@ -164,7 +167,7 @@ class Server:
             return re.escape(self.scripts[text.group(2)][text.group(1) == "sha1"].encode()), []
         pieces, at, new = [], 0, []
         for name in NAME.finditer(word):
-            pieces.append(re.escape(word[at : name.start()].encode()))
+            pieces.append(re.escape(word[at:name.start()].encode()))
             if name.group(1) in self.names:
                 pieces.append(re.escape(self.names[name.group(1)]))
             else:
@@ -236,7 +239,8 @@ class Server:
             stream.close()
 
 
-def hold(tool, scripts, text):
+@functools.cache
+def hold(text):
     """Returns the bytes of each command."""
     first, *lines = text.strip().split("\n")
     command, code = re.fullmatch(r"\$ redlock (.*?) += (\d+)", first).groups()
@@ -247,13 +251,13 @@ def hold(tool, scripts, text):
         env = {**os.environ, "REDLOCK_NODES": f"redis://{here}"}
         with subprocess.Popen(
             # However long this program is kept from answering.
-            [tool, verb, "--node-timeout", f"{PATIENCE_S}s", *words],
+            [project.COMMAND, verb, "--node-timeout", f"{PATIENCE_S}s", *words],
             env=env,
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
         ) as process:
-            server = Server(listener, scripts, process)
+            server = Server(listener, all_scripts(), process)
             try:
                 server.play(lines)
                 server.end()
@@ -264,74 +268,43 @@ def hold(tool, scripts, text):
                 raise Fault(f"{first}\n{type(fault).__name__}: {fault}\n{said}") from fault
             finally:
                 server.close()
-        if ended != int(code):
-            raise Fault(f"{first}\nended with {ended}")
+        assert ended == int(code), first
     return server.heard
 
 
-def check_bytes(paper, heard):
-    """Blocks of bytes are commands that were heard, apart from their token."""
-    shown = re.findall(r"^```bytes\n(.*?)\n```$", paper, re.MULTILINE | re.DOTALL)
-    for text in shown:
+@needs_cli
+@pytest.mark.parametrize("text", CONVERSATIONS, ids=lambda text: text.partition("\n")[0])
+def test_a_conversation_is_held_word_for_word(text):
+    hold(text)
+
+
+@needs_cli
+def test_blocks_of_bytes_are_commands_that_were_heard_apart_from_their_token():
+    heard = [command for text in CONVERSATIONS for command in hold(text)]
+    for text in manual.blocks(PAPER, "bytes"):
         pattern = re.escape(text.replace("\n", "").encode().decode("unicode_escape").encode())
         pattern = pattern.replace(b"<token>", NAMED["token"])
-        if not any(re.fullmatch(pattern, command) for command in heard):
-            raise Fault(f"nobody sent: {text}")
-    return len(shown)
+        assert any(re.fullmatch(pattern, command) for command in heard), f"nobody sent: {text}"
 
 
 # ---- Rights --------------------------------------------------------------------------------------
 
 
-def check_rights(tool, paper):
-    """The user that the paper makes can do all that a lock does, then read beside others, and then
-    wait in the queue. Returns what was found out."""
-    rights, more_rights, reader_rights = re.findall(r"^(ACL SETUSER lock .*)$", paper, re.MULTILINE)
-    if servers.program() is None:
-        return "no server here to try the rights on"
-    with servers.running(1) as (server,):
-        server.ask(*shlex.split(rights))
-        words = [tool, "run", "--ttl", "3s", "--key-format", "lock:%s", "--no-restart-guard"]
-        words += ["--node", f"redis://lock:PASSWORD@{server.address}"]
-        for more in (["-n"], ["-n", "--fence"], ["-n", "--shared"]):
-            if "--shared" in more:
-                server.ask(*shlex.split(reader_rights))
-            # Long enough for a renewal.
-            run = [*words, *more, "jobs:42", "sleep", "1.5"]
-            if subprocess.run(run, check=False, timeout=PATIENCE_S).returncode != 0:
-                raise Fault(f"not enough: {rights}")
-        server.ask(*shlex.split(more_rights))
-        run = [*words, "-w", str(PATIENCE_S), "jobs:42", "sleep", "0.2"]
-        for one in [subprocess.Popen(run) for _ in range(3)]:
-            if one.wait(PATIENCE_S) != 0:
-                raise Fault(f"not enough to wait: {more_rights}")
-    return "its rights are enough"
-
-
-def main():
-    root, tool = pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(sys.argv[2]).resolve()
-    paper = (root / "docs/protocol.md").read_text(encoding="utf-8")
-    more = (root / "test/docs/conversations.md").read_text(encoding="utf-8")
-    scripts, heard = all_scripts(), []
-    try:
-        check_scripts(paper, scripts)
-        check_baseline(root, scripts)
-        conversations = re.findall(
-            r"^```conversation\n(.*?)^```$", paper + more, re.MULTILINE | re.DOTALL
-        )
-        for text in conversations:
-            heard += hold(tool, scripts, text)
-        shown = check_bytes(paper, heard)
-        operations = (root / "docs/operations.md").read_text(encoding="utf-8")
-        rights = check_rights(tool, operations)
-    except Fault as fault:
-        print(fault)
-        sys.exit(1)
-    print(
-        f"{len(scripts)} scripts, {len(conversations)} conversations of {len(heard)} commands, "
-        f"{shown} of them byte by byte; {rights}"
-    )
-    sys.exit(0 if scripts and conversations and shown else 1)
-
-
-main()
+def test_the_documented_rights_are_enough(installed, new_servers):
+    """The user can do all that a lock does, then read beside others, and then wait in the queue."""
+    lines = manual.block("docs/operations.md", containing="ACL SETUSER lock on").splitlines()
+    rights, more_rights, reader_rights = (line for line in lines if line.startswith("ACL SETUSER"))
+    (server,) = new_servers(1, fresh=True)
+    server.ask(*shlex.split(rights))
+    words = ["redlock", "run", "--ttl", "3s", "--key-format", "lock:%s", "--no-restart-guard"]
+    words += ["--node", f"redis://lock:PASSWORD@{server.address}"]
+    for more in (["-n"], ["-n", "--fence"], ["-n", "--shared"]):
+        if "--shared" in more:
+            server.ask(*shlex.split(reader_rights))
+        # Long enough for a renewal.
+        run = [*words, *more, "jobs:42", "sleep", "1.5"]
+        subprocess.run(run, check=True, timeout=PATIENCE_S)
+    server.ask(*shlex.split(more_rights))
+    run = [*words, "-w", str(PATIENCE_S), "jobs:42", "sleep", "0.2"]
+    for one in [subprocess.Popen(run) for _ in range(3)]:
+        assert one.wait(PATIENCE_S) == 0, f"not enough to wait: {more_rights}"

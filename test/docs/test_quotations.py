@@ -1,19 +1,11 @@
-#!/usr/bin/env python3
-"""Every message that docs/troubleshooting.md quotes occurs in a string literal of the product, so
-that readers still find it after a message has been reworded.
-
-The quotes are the code spans in the first column of the tables that have a column "Message". The
-texts of servers and systems count because the library has the parts by which it recognizes them.
-
-usage: check_messages.py SOURCE_ROOT
-"""
+"""The messages and the code that the manual quotes are still those of the sources."""
 
 import pathlib
 import re
-import sys
 
-PAGE = "docs/troubleshooting.md"
-TABLE = re.compile(r"^\| Message \|.*\n\|[-| ]+\n((?:\|.*\n)+)", re.MULTILINE)
+import manual
+from project import ROOT
+
 SOURCES = ("include/**/*.h", "lib/**/*.[ch]", "cli/**/*.[ch]", "go/*.go", "nodejs/*.js",
            "python/redlock/*.py")
 
@@ -30,11 +22,6 @@ TOKENS = {
 PHRASE = re.compile(rf"^#define (RLK_PHRASE_\w+) ({DOUBLE})", re.MULTILINE)
 
 
-def quotes(page: str) -> list[str]:
-    rows = [row for table in TABLE.findall(page) for row in table.splitlines()]
-    return [quote for row in rows for quote in re.findall(r"`([^`]+)`", row.split("|")[1])]
-
-
 def literals(path: pathlib.Path, phrases: dict[str, str]) -> list[str]:
     """The string literals of a file, with phrases expanded and adjacent literals joined."""
     text = path.read_text(encoding="utf-8")
@@ -43,18 +30,36 @@ def literals(path: pathlib.Path, phrases: dict[str, str]) -> list[str]:
     return [re.sub(r'"[\s\\]*f?"', "", literal) for literal in found if literal]
 
 
-def main() -> None:
-    root = pathlib.Path(sys.argv[1])
-    phrases = dict(PHRASE.findall((root / "lib/redis/phrases.h").read_text(encoding="utf-8")))
-    paths = [path for pattern in SOURCES for path in root.glob(pattern)]
+def test_each_message_of_the_troubleshooting_page_is_in_a_string_literal():
+    """Readers must still find a message after it has been reworded. The texts of servers and
+    systems count because the library has the parts by which it recognizes them."""
+    phrases = dict(PHRASE.findall((ROOT / "lib/redis/phrases.h").read_text(encoding="utf-8")))
+    paths = [path for pattern in SOURCES for path in ROOT.glob(pattern)]
     paths = [path for path in paths if not path.name.endswith("_test.go")]
     messages = "\n".join(literal for path in paths for literal in literals(path, phrases))
-    quoted = quotes((root / PAGE).read_text(encoding="utf-8"))
-    missing = [quote for quote in quoted if quote not in messages]
-    for quote in missing:
-        print(f"{PAGE}: no message contains '{quote}'")
-    print(f"{len(quoted)} quotes, {len(missing)} not found")
-    sys.exit(1 if missing or not quoted else 0)
+    tables = [each for each in manual.tables("docs/troubleshooting.md") if each.title == "Message"]
+    quoted = [quote for table in tables for row in table.names for quote in row]
+    assert quoted and not [quote for quote in quoted if quote not in messages]
 
 
-main()
+def lines(text):
+    return [line.strip() for line in text.strip().split("\n")]
+
+
+def stands_in(code, text):
+    code, text = lines(code), lines(text)
+    return any(text[at:at + len(code)] == code for at in range(len(text)))
+
+
+def test_each_recipe_is_taken_from_the_last_example_that_is_linked_before_it():
+    """Those files have tests; the shell scripts are run by test_shell_examples.py and
+    test/cli/test_recipes.py, and the crontab and the console session by test_documents.py."""
+    page = "docs/recipes.md"
+    excerpts = [
+        block for block in manual.parse(page)
+        if block.label.partition(" ")[0] not in ("", "sh", "crontab", "console")
+    ]
+    assert excerpts
+    for block in excerpts:
+        example = re.findall(r"\]\(\.\./(examples/[\w./]+)\)", manual.text(page)[:block.offset])[-1]
+        assert stands_in(block.code, manual.text(example)), f"not in {example}:\n{block.code}"

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """What the documents name is there: files, tests, identifiers and figures.
-
-usage: check_references.py SOURCE_ROOT
 
 In the documents `name_with_underscores` is a word of the sources, `path/to/file` is there, and
 `name = 123` is a default or a constant of that value. In docs/go.md, `Name` and `lock.Name()` are
@@ -9,15 +6,16 @@ names of the Go package. Every test in test/rules.txt and test/known_bugs.txt is
 the tree names a document that is not there, or a path that only one machine has.
 """
 
-import pathlib
 import re
-import sys
 
+import pytest
+
+import manual
+from project import ROOT
 from source_files import tracked
 
 SOURCES = ("include", "lib", "cli", "python", "test", "examples", "bench", "tools")
 SUFFIXES = (".c", ".h", ".cc", ".hpp", ".js", ".py", ".sh", ".pml", ".build", ".def", ".in")
-FENCE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 TICKED = re.compile(r"`([^`\n]+)`")
 IDENTIFIER = re.compile(r"[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)+(\(\))?")
 PATH = re.compile(r"[\w.-]+(/[\w.-]+)*\.(c|h|cc|py|sh|md|pml|txt|yml)")
@@ -63,10 +61,9 @@ class Tree:
         return None if word in self.tests or self.has_file(word) else "no such test"
 
 
-def named(text):
+def named(page):
     """Line number and word of all that is in backticks."""
-    blank = FENCE.sub(lambda fence: "\n" * fence.group().count("\n"), text)
-    for number, line in enumerate(blank.split("\n"), 1):
+    for number, line in enumerate(manual.prose(page).split("\n"), 1):
         for word in TICKED.findall(line):
             yield number, word
 
@@ -75,9 +72,8 @@ def document_faults(root, tree):
     for path in [*sorted((root / "docs").rglob("*.md")), root / "test/README.md"]:
         if path.name == "api.md":  # It is generated from the sources.
             continue
-        text = path.read_text(encoding="utf-8")
-        shown_files = re.findall(r"^```\w+ (\S+)$", text, re.MULTILINE)
-        for number, word in named(text):
+        shown_files = [block.label.partition(" ")[2] for block in manual.parse(path)]
+        for number, word in named(path):
             if word not in shown_files:
                 yield f"{path.relative_to(root)}:{number}: {word}", tree.lacks(word)
 
@@ -85,7 +81,7 @@ def document_faults(root, tree):
 def go_faults(root):
     package = "".join(path.read_text(encoding="utf-8") for path in (root / "go").glob("*.go"))
     words = set(re.findall(r"\w+", package))
-    for number, word in named((root / "docs/go.md").read_text(encoding="utf-8")):
+    for number, word in named("docs/go.md"):
         name = GO_NAME.fullmatch(word)
         if name:
             yield f"docs/go.md:{number}: {word}", None if name[1] in words else "not in go/"
@@ -114,15 +110,28 @@ def source_faults(root):
             yield f"{path.relative_to(root)}: {name}", "a path of one machine"
 
 
-def main():
-    root = pathlib.Path(sys.argv[1]).resolve()
-    tree = Tree(root)
-    seen = [*document_faults(root, tree), *go_faults(root)]
-    seen += [*list_faults(root, tree), *source_faults(root)]
+def assert_none(seen):
     faults = [f"{name}: {wrong}" for name, wrong in seen if wrong]
-    print(*faults, sep="\n")
-    print(f"{len(seen)} names, {len(tree.tests)} tests, {len(faults)} faults")
-    sys.exit(1 if faults or not tree.tests else 0)
+    assert not faults, "\n".join(faults)
 
 
-main()
+@pytest.fixture(scope="module")
+def tree():
+    return Tree(ROOT)
+
+
+def test_the_files_identifiers_and_figures_of_the_documents_exist(tree):
+    assert_none(document_faults(ROOT, tree))
+
+
+def test_the_names_on_the_go_page_exist():
+    assert_none(go_faults(ROOT))
+
+
+def test_the_tests_of_the_rules_and_known_bugs_exist(tree):
+    assert tree.tests
+    assert_none(list_faults(ROOT, tree))
+
+
+def test_no_file_names_a_missing_document_or_a_path_of_one_machine():
+    assert_none(source_faults(ROOT))

@@ -1,24 +1,18 @@
-#!/usr/bin/env python3
-"""The shell examples of the documents run as they stand, on real servers, and print what
-the documents say.
-
-usage: check_shell_examples.py SOURCE_ROOT REDLOCK
-"""
+"""The examples that test_documents.py does not run, because they need servers of their own."""
 
 import os
-import pathlib
 import re
+import shlex
+import signal
 import subprocess
-import sys
-import tempfile
 
-from servers import Servers, program
+import pytest
 
-SKIP = 77
-SHELL = re.compile(r"^```sh\n(.*?)^```", re.MULTILINE | re.DOTALL)
+import manual
+from servers import program
 
-# A document, what its example contains, and what that prints. Without a
-# text that an example contains, all examples of the document are one script.
+# A page, a text that identifies its example, and what that example prints. Without such a text, all
+# examples of the page are run as one script.
 EXAMPLES = [
     ("recipes.md", "--once 10s", [" runs the job"]),
     ("recipes.md", "unlock invoices", ["first run", "second run"]),
@@ -29,51 +23,84 @@ EXAMPLES = [
     ("recipes.md", "--shared", ["two read at a time", "now one writes"]),
     ("troubleshooting.md", "", ["report: held by ", "redlock, process ", "jobs:42: free"]),
 ]
+# A reader types more slowly than a server starts.
+AWAIT_SERVERS = """for port in 640{1..5}; do
+    until redis-cli -p $port ping >/dev/null 2>&1; do sleep 0.1; done
+done
+"""
+ADMIT = "redlock admit\n"
+TOO_EARLY = re.compile(r"lock .* restarted node, votes in \d+ s\. Next: .*'redlock admit'")
 
 
-def fail(text):
-    print(text)
-    sys.exit(1)
-
-
-def example(page, name, containing):
-    found = [text for text in SHELL.findall(page) if containing in text]
-    if not found:
-        fail(f"docs/{name} has no shell example with '{containing}'")
-    return found[0] if containing else "".join(found)
-
-
-def play(script, tool):
-    """What an example prints, on servers and in a directory of its own."""
-    with tempfile.TemporaryDirectory(prefix="redlock-shown-") as place:
-        with Servers(f"{place}/nodes") as nodes:
-            env = {
-                **os.environ,
-                "PATH": f"{tool.parent}:{os.environ['PATH']}",
-                "REDLOCK_NODES": ",".join(server.url for server in nodes.servers),
-                "TMPDIR": place,
-            }
-            done = subprocess.run(
-                ["sh", "-euc", script], text=True, capture_output=True, timeout=60, cwd=place,
-                env=env, check=False,
-            )
-    print(script, done.stdout, done.stderr, sep="\n")
-    if done.returncode != 0:
-        fail(f"the example ends with {done.returncode}")
+def run(*command, **options):
+    """Returns the output of a command that must succeed."""
+    done = subprocess.run(
+        command, stdout=subprocess.PIPE, text=True, timeout=60, check=False, **options)
+    print(*command, done.stdout, sep="\n")
+    assert done.returncode == 0
     return done.stdout
 
 
-def main():
-    root, tool = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
-    pages = {path.name: path.read_text(encoding="utf-8") for path in root.glob("docs/*.md")}
-    if not program():
-        print("skipped: neither redis-server nor valkey-server is installed")
-        sys.exit(SKIP)
-    for name, containing, wanted in EXAMPLES:
-        printed = play(example(pages[name], name, containing), tool)
-        for text in wanted:
-            if text not in printed:
-                fail(f"an example of docs/{name} does not print '{text}'")
+@pytest.mark.parametrize("page, containing, wanted", EXAMPLES)
+def test_a_shell_example_prints_what_its_page_describes(urls, page, containing, wanted):
+    found = manual.blocks(f"docs/{page}", "sh", containing=containing)
+    printed = run("sh", "-euc", found[0] if containing else "".join(found))
+    for text in wanted:
+        assert text in printed
 
 
-main()
+@pytest.fixture
+def single_server(installed, new_servers, place, monkeypatch):
+    """A new server. The examples wait for its startup delay, which a low max-ttl keeps short."""
+    (server,) = new_servers(1, fresh=True)
+    (place / "redlock.conf").write_text("max-ttl = 1s\nttl = 1s\n", encoding="utf-8")
+    monkeypatch.setenv("REDLOCK_CONFIG", str(place / "redlock.conf"))
+    monkeypatch.setenv("REDLOCK_NODES", server.url)
+    return server
+
+
+def test_the_example_for_a_single_server_gets_its_lock(single_server):
+    code = manual.block("docs/deployments.md", "sh").replace("redis://localhost", single_server.url)
+    # Without -e, since `redlock status` fails during the startup delay.
+    assert "One process at a time." in run("sh", "-u", input=code)
+
+
+def test_the_example_for_a_managed_service_gets_its_lock(node_modules, single_server):
+    code = manual.block("docs/deployments.md", "javascript")
+    assert "One process at a time." in run("node", "--input-type=module", "-", input=code)
+
+
+def on_ports(text, first):
+    text = text.replace("640{1..5}", f"{{{first}..{first + 4}}}")
+    return re.sub(r"\b640([1-5])\b", lambda port: str(first + int(port[1]) - 1), text)
+
+
+def run_with_servers(script):
+    """Returns all output of a script that starts servers. None of them outlives it."""
+    with subprocess.Popen(
+        ["bash", "-c", script.replace("redis-server", shlex.quote(program()))], text=True,
+        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True,
+    ) as shell:
+        try:
+            return shell.communicate(timeout=90)[0]
+        except BaseException:
+            os.killpg(shell.pid, signal.SIGKILL)
+            raise
+
+
+def test_the_experiment_of_the_readme_prints_what_it_shows(installed, place, first_port):
+    """Also, a reader who forgets `redlock admit` gets a short message that names it."""
+    first_commands, _ = manual.console(manual.block("README.md", "console run"))
+    compile_it = first_commands.splitlines(keepends=True)[0]
+    commands, shown = manual.console(manual.block("README.md", "console servers"))
+    script = compile_it + commands.replace(ADMIT, f"{AWAIT_SERVERS}./lock\n{ADMIT}")
+    source = on_ports(manual.block("README.md", "c lock.c"), first_port)
+    (place / "lock.c").write_text(source, encoding="utf-8")
+    printed = run_with_servers(on_ports(script, first_port))
+    print(printed)
+    too_early, rest = printed.split("\n", 1)
+    assert TOO_EARLY.match(too_early) and len(too_early) < 320, "the message before the admission"
+    assert "needed" not in too_early and "GUARD" not in too_early
+    # Ports and the validity vary, and "..." stands for the rest of a line.
+    pattern = re.sub(r"\d{4}", r"\\d+", re.escape(shown)).replace(r"\.\.\.", ".*")
+    assert re.fullmatch(pattern, rest), f"the README shows:\n{shown}"
