@@ -1,6 +1,7 @@
-# The library as other projects get it. check_three_servers.py needs the Debian packages, so
-# `./dev package` runs that one.
-test('installed tree', find_program('check_install.sh'), suite: 'install', priority: 2,
-  args: [root] + cc.cmd_array() + cxx_args)
-test('subproject', find_program('check_subproject.sh'), suite: 'install', priority: 2, args: root)
-test('default build', find_program('check_default_build.sh'), suite: 'install', args: root)
+# The library as other projects get it. The tests in debian/ need the Debian packages, so
+# `./dev package` runs those.
+foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
+  test('install ' + name, pytest, suite: 'install', args: files('test_' + name + '.py'),
+    env: pytest_env, priority: 2,
+    depends: have_cli ? redlock_tool : redlock_lib.get_shared_lib())
+endforeach

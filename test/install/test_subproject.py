@@ -1,44 +1,38 @@
-#!/bin/sh
-# A parent project that has this one as a subproject builds the library and nothing else, and links it
-# as its own default_library says.
-# usage: check_subproject.sh SOURCE_ROOT
-set -eu
+"""A parent project that has this one as a subproject builds the library and nothing else, and links
+it as its own default_library says.
+"""
 
-source=$1
-dir=$(mktemp -d "${TMPDIR:-/tmp}/redlock-parent-XXXXXX")
-trap 'rm -rf "$dir"' EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM
+import json
+import shutil
+import subprocess
 
-fail()
-{
-	echo "not ok: $*"
-	tail -n 20 "$dir/log"
-	exit 1
-}
+import pytest
 
-mkdir "$dir/subprojects"
-ln -s "$source" "$dir/subprojects/redlock"
-cp "$source/test/install/consumer.c" "$dir"
-cat >"$dir/meson.build" <<'END'
-project('parent', 'c')
-redlock = dependency('redlock', fallback: 'redlock')
-test('consumer', executable('consumer', 'consumer.c', dependencies: [redlock, dependency('libuv')]))
-END
+from object_reuse import reuse_objects
+from project import ROOT
 
-# What is built, by kind: "executable, static library".
-built()
-{
-	meson introspect "$dir/$1" --targets | grep -o '"type": "[^"]*"' | cut -d '"' -f 4 | sort |
-		paste -s -d ,
-}
+PARENT = """project('parent', 'c')
+dependencies = [dependency('redlock', fallback: 'redlock'), dependency('libuv')]
+test('consumer', executable('consumer', 'consumer.c', dependencies: dependencies))
+"""
 
-for kind in static shared; do
-	meson setup "$dir/$kind" "$dir" --wrap-mode=forcefallback -Ddefault_library=$kind \
-		--buildtype plain >"$dir/log" 2>&1 || fail "$kind: meson setup"
-	[ "$(built $kind)" = "executable,$kind library" ] || fail "$kind: builds $(built $kind)"
-	tests=$(meson introspect "$dir/$kind" --tests | grep -o '"name"' | wc -l)
-	[ "$tests" = 1 ] || fail "$kind: the parent has $tests tests, not its own one"
-	echo "ok: $kind"
-done
-meson test -C "$dir/static" >"$dir/log" 2>&1 || fail "the parent's program runs"
+
+def introspect(topic):
+    with open(f"build/meson-info/intro-{topic}.json", encoding="utf-8") as file:
+        return json.load(file)
+
+
+@pytest.mark.parametrize("kind", ["static", "shared"])
+def test_a_parent_project_gets_only_the_library(place, kind):
+    (place / "subprojects").mkdir()
+    (place / "subprojects/redlock").symlink_to(ROOT)
+    (place / "meson.build").write_text(PARENT, encoding="utf-8")
+    shutil.copy(ROOT / "test/install/consumer.c", place)
+    options = ["--wrap-mode=forcefallback", f"-Ddefault_library={kind}", "--buildtype=plain"]
+    subprocess.run(["meson", "setup", "build", *options], check=True)
+    targets = sorted(target["type"] for target in introspect("targets"))
+    assert targets == ["executable", f"{kind} library"]
+    assert [test["name"] for test in introspect("tests")] == ["consumer"]
+    reuse_objects(place / "build")
+    subprocess.run(["ninja", "-C", "build", "-j2"], check=True)
+    subprocess.run(["build/consumer"], check=True)

@@ -1,29 +1,29 @@
-#!/usr/bin/env python3
 """docs/three-servers.md, word for word, on three machines: each has a root, a network and processes
 of its own. The job of the page runs once in a night, also after all servers were restarted.
 
-usage: unshare --mount --net check_three_servers.py SOURCE_ROOT SYSTEM
-
-SYSTEM is the root of a Debian system that has what the page installs. It is not changed.
-tools/package/debian.sh makes it.
+`./dev package` runs this file as root, under `unshare --mount --net`. It sets REDLOCK_TEST_SYSTEM
+to the absolute path of a Debian system that has what the page installs. That system is not changed.
 """
 
+import os
 import pathlib
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import crontab  # noqa: E402
+import pytest
 
+import crontab
+import manual
+
+PAGE = "docs/three-servers.md"
+SYSTEM = os.environ.get("REDLOCK_TEST_SYSTEM")
 MACHINES = 3
 PATIENCE_S = 300  # Only a hang takes so long.
 NETWORK = "10.73.0"  # In the namespace that this was started in.
-STEP = re.compile(r"^## [^\n]* on (each|one) machine\n(.*?)(?=^## |\Z)", re.MULTILINE | re.DOTALL)
-SHELL = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+STEP = re.compile(r" on (each|one) machine$")  # The end of a heading.
 
 # The first process waits for all others, as an init does.
 BOOT = """
@@ -36,7 +36,7 @@ echo up
 sleep infinity &
 wait
 """
-# There is no systemd; its words are those of the page.
+# The machines have no systemd, so this translates the page's systemctl commands.
 SYSTEMCTL = """#!/bin/sh
 exec service "$2" "$1"
 """
@@ -60,7 +60,7 @@ return expired" 0
 
 class Machine:
     def __init__(self, number, system, home):
-        self.name, self.home, self.crons = f"lock{number}", home / f"lock{number}", []
+        self.name, self.home = f"lock{number}", home / f"lock{number}"
         for folder in ("upper", "work", "system"):
             (self.home / folder).mkdir(parents=True)
         self.write("etc/hosts", "127.0.0.1 localhost\n" + "".join(
@@ -93,7 +93,7 @@ class Machine:
         path.chmod(0o755)
 
     def command(self, *words, **environment):
-        """As root, who has just logged in."""
+        """The command line that runs a program on this machine, as root after logging in."""
         environment = {"HOME": "/root", "LC_ALL": "C.UTF-8", **environment}
         return [
             "nsenter", "-t", self.init, "-m", "-n", "-p", "-u", "chroot", self.home / "system",
@@ -109,8 +109,7 @@ class Machine:
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE_S, check=False,
         )
         print(done.stdout, flush=True)
-        if done.returncode != 0:
-            sys.exit(f"ends with {done.returncode}")
+        assert done.returncode == 0
         return done.stdout
 
     def cron(self, settings, command, feed):
@@ -129,7 +128,7 @@ class Machine:
 
 
 def night(machines, job):
-    """Three o'clock on all of them."""
+    """Starts the cron job on all machines at once. Exactly one must run the report."""
     before, end = sum(machine.ran() for machine in machines), time.monotonic() + PATIENCE_S
     crons = [machine.cron(*job) for machine in machines]
     while True:
@@ -137,39 +136,21 @@ def night(machines, job):
         ran = sum(machine.ran() for machine in machines) - before
         if len(running) <= ran:
             break
-        if time.monotonic() > end:
-            sys.exit("the night has no end")
+        assert time.monotonic() < end, "the cron jobs do not finish"
         time.sleep(0.1)
     for machine, (process, mail) in zip(machines, crons):
         mail.seek(0)
         print(f"{machine.name}: exit code {process.poll()}, mail: '{mail.read()}'", flush=True)
-    if ran != 1 or any(process.poll() for process, _ in crons):
-        sys.exit(f"the job has run {ran} times, or a machine has ended with an error")
+    assert ran == 1
+    assert not any(process.poll() for process, _ in crons)
     machines[0].run("redlock status report")
     for process in running:  # It would stay for ten minutes. Its lease remains on the servers.
         crontab.end_job(process)
 
 
-def play(page, machines):
-    for where, text in STEP.findall(page):
-        for script in SHELL.findall(text):
-            for machine in machines if where == "each" else machines[:1]:
-                said = machine.run(script)
-            if "redlock status" in script and "3 of 3 nodes can vote" not in said:
-                sys.exit("the servers do not vote")
-    (text,) = crontab.shown(page)
-    settings, ((command, feed),) = crontab.read(text)
-    job = settings, command, feed
-    night(machines, job)
-    for machine in machines:
-        machine.run(A_DAY_PASSES)
-        machine.run("systemctl restart redis-server")
-    night(machines, job)
-
-
-def main():
-    root, system = (pathlib.Path(name).resolve() for name in sys.argv[1:])
-    page = (root / "docs/three-servers.md").read_text(encoding="utf-8")
+@pytest.fixture
+def machines():
+    system = pathlib.Path(SYSTEM)
     subprocess.run("ip link add switch type bridge".split(), check=True)
     subprocess.run("ip link set switch up".split(), check=True)
     machines = []
@@ -177,11 +158,28 @@ def main():
         try:
             for number in range(1, MACHINES + 1):
                 machines.append(Machine(number, system, pathlib.Path(home)))
-            play(page, machines)
+            yield machines
         finally:
             for machine in machines:
                 machine.process.send_signal(signal.SIGKILL)
                 machine.process.wait()
 
 
-main()
+@pytest.mark.skipif(not SYSTEM, reason="this needs the Debian system that ./dev package prepares")
+def test_the_job_runs_once_a_night_even_after_all_servers_have_restarted(machines):
+    for block in manual.parse(PAGE):
+        if block.label == "sh":
+            where = STEP.search(block.heading)
+            assert where, f"'{block.heading}' does not say on which machines to run its commands"
+            for machine in machines if where[1] == "each" else machines[:1]:
+                output = machine.run(block.code)
+            if "redlock status" in block.code:
+                assert "3 of 3 nodes can vote" in output
+    (text,) = manual.blocks(PAGE, "crontab")
+    settings, ((command, feed),) = crontab.read(text)
+    job = settings, command, feed
+    night(machines, job)
+    for machine in machines:
+        machine.run(A_DAY_PASSES)
+        machine.run("systemctl restart redis-server")
+    night(machines, job)
