@@ -24,8 +24,8 @@ LAYERS, PLATFORMS = (
 # A folder, and the folders whose headers it may include.
 FOLDERS = {layer: {"include", *LAYERS[i:]} for i, layer in enumerate(LAYERS)}
 FOLDERS["lib/blocking"].add("lib/system")
-FOLDERS["lib/lock"].remove("lib/inspect")
-FOLDERS["lib/core"].remove("lib/text")
+FOLDERS["lib/lock"].discard("lib/inspect")
+FOLDERS["lib/core"].discard("lib/text")
 FOLDERS |= {
     "include": {"include"},
     "lib/system": FOLDERS["lib/redis"] | {"lib/system"},
