@@ -33,7 +33,7 @@ class Tree:
         for path in (path for top in tops for path in sorted(top.rglob("*"))):
             if path.is_file():
                 self.files.add(path.relative_to(root).as_posix())
-                if path.suffix in SUFFIXES:
+                if path.suffix in SUFFIXES or path.parent == root / "tools/verbs":
                     self.read(path.read_text(encoding="utf-8"))
         self.files |= {path.name for path in root.iterdir() if path.is_file()}
 
