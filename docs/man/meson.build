@@ -1,6 +1,6 @@
 # Manual pages, all by scdoc. Those of the library are made from the comments in its headers; the
 # functions that stand on a page lead to it. That of the tool is made from its help.
-# test/docs/check_man.py holds them against the headers and the tool.
+# test/docs/test_man.py holds them against the headers and the tool.
 
 from_headers = [python, files('../../tools/generate/from_headers.py')]
 

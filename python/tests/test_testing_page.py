@@ -1,4 +1,4 @@
-"""The shell commands and the pytest file of docs/testing.md. check_docs.py runs its other code."""
+"""The shell commands and the pytest file of docs/testing.md. test_documents.py runs its other code."""
 
 import os
 import pathlib

@@ -22,7 +22,7 @@ UP, DOWN = "Leading.", "Stepping down."
 
 @pytest.fixture
 def command(place: pathlib.Path, family: str) -> list[str]:
-    """The blocks never end, so they are marked "javascript" and "golang", which check_docs.py does
+    """The blocks never end, so they are marked "javascript" and "golang", which test_documents.py does
     not run."""
     page = (ROOT / f"docs/{family}.md").read_text(encoding="utf-8")
     code, = re.findall(r"^## Leader election$.*?^```\w+\n(.*?)^```$", page, re.M | re.S)

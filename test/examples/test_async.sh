@@ -1,6 +1,6 @@
 #!/bin/sh
 # test_async.sh BUILD_ROOT FIRST_PORT - the program of docs/async-api.md handles each way in which a job can end
-# early. (test/docs/check_docs.py runs it to its normal end.)
+# early. (test/docs/test_documents.py runs it to its normal end.)
 # shellcheck disable=SC1091
 . "$(dirname "$0")/../support/harness.sh"
 

@@ -10,6 +10,7 @@ from source_files import tracked
 
 TEST_FILES = ["test_*.py", "test_*.c", "test_*.cc", "test_*.cpp", "*.test.js", "test/sim/scene*.c"]
 RUN_ELSEWHERE = [
+    "test/cluster/readme/*",  # These manage the compose cluster, so they have their own check.
     "test/install/debian/*",  # ./dev package runs these on the Debian packages.
     "python/tests/test_wheel.py",  # ./dev package wheel runs this on an installed wheel.
 ]

@@ -100,7 +100,7 @@ try_servers()
 	grep '^apt install' docs/three-servers.md | clean_run "$dir" sh -euxc '
 		cd /root && echo "APT::Get::Assume-Yes true;" >/etc/apt/apt.conf.d/yes && . /dev/stdin &&
 		ls -l /etc/systemd/system/*.wants/redis-server.service' &&
-		unshare --mount --net test/install/check_three_servers.py . "$dir"
+		REDLOCK_TEST_SYSTEM=$dir unshare --mount --net pytest-3 -s test/install/debian
 }
 
 # Debian 12 and 13 are close enough to Ubuntu 22.04 and 24.04.
@@ -108,6 +108,7 @@ package_suite=trixie
 ! is_debian bookworm || package_suite=bookworm
 package_suite=${1:-$package_suite}
 package_start "$package_suite"
+install_programs pytest-3=python3-pytest
 name=$package_name dir=$package_work
 if [ ! "$package_dir/tester.tar" -nt debian/tests/control ]; then
 	logged tester "creating a clean $package_suite in $package_dir/" make_tester
