@@ -81,21 +81,23 @@ static size_t try_without(struct shrinking *shrinking, size_t first, unsigned ma
 	return first;
 }
 
+/* Some decisions can only be left out together. So every small chunk size is tried, and all sizes
+ * are tried again after a gain. */
 static void shrink(struct shrinking *shrinking)
 {
 	struct tape *tape = shrinking->tape;
-	unsigned many = left(tape) / 2;
+	unsigned many;
 	size_t first;
 	bool better;
 
-	for (many = many > TAPE_MARKS_MAX / 2 ? TAPE_MARKS_MAX / 2 : many; many > 0; many /= 2) {
-		do {
-			better = false;
+	do {
+		better = false;
+		for (many = (left(tape) + 1) / 2; many > 0; many = many > 8 ? many / 2 : many - 1) {
 			for (first = 0; first < tape->count;) {
 				first = try_without(shrinking, first, many, &better);
 			}
-		} while (better && many == 1);
-	}
+		}
+	} while (better);
 }
 
 /* What happens in it; of a long story, only how it begins and how it ends. */
