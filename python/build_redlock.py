@@ -1,7 +1,7 @@
-"""build_redlock.py - makes the wheel and the source archive of the Python package, for pip and
-"python -m build": see pyproject.toml.
+"""build_redlock.py - the build backend that pyproject.toml names for pip and "python -m build".
 
-It needs Python alone, and writes nothing into the tree.
+It builds the wheel and the source archive of the Python package. It needs only the standard
+library, and writes nothing into the source tree.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import tarfile
 import zipfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-# What build_wheel() reads, and the licence.
+# The files that the source archive contains besides the package itself.
 SOURCES = ["LICENSE", "pyproject.toml", "include/redlock/redlock.h", "python/build_redlock.py"]
 METADATA = """Metadata-Version: 2.4
 Name: libredlock
@@ -28,8 +28,8 @@ WHEEL = """Wheel-Version: 1.0
 Generator: build_redlock
 Root-Is-Purelib: {}
 """
-# Of hiredis and libuv, too.
-LICENCES_INSIDE = "MIT AND BSD-2-Clause AND BSD-3-Clause AND ISC"
+# For a wheel that bundles the C library, and with it hiredis and libuv.
+BUNDLED_LICENSES = "MIT AND BSD-2-Clause AND BSD-3-Clause AND ISC"
 
 
 def version() -> str:
@@ -44,7 +44,7 @@ def sources() -> list[pathlib.Path]:
 
 
 def record(files: dict[str, bytes]) -> str:
-    """The list of files that a wheel has in itself."""
+    """Return the lines of the wheel's RECORD file, which lists each file with its hash."""
     lines = []
     for name, content in files.items():
         digest = base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode().rstrip("=")
@@ -53,11 +53,11 @@ def record(files: dict[str, bytes]) -> str:
 
 
 def pack(directory: str, systems: str = "any", inside: str = "") -> str:
-    """Make a wheel, the same bytes each time. It may be for some systems alone, with the C library
-    and the folder licenses/ that are in the folder @inside: see tools/package/wheel.sh."""
+    """Build a reproducible wheel. For a binary wheel, `systems` is its platform tag, and `inside`
+    is a directory that contains the C library and licenses/. See tools/package/wheel.sh."""
     about = f"libredlock-{version()}.dist-info"
     files = {f"redlock/{path.name}": path.read_bytes() for path in sources()}
-    metadata = METADATA.format(version(), LICENCES_INSIDE if inside else "MIT")
+    metadata = METADATA.format(version(), BUNDLED_LICENSES if inside else "MIT")
     if inside:
         files["redlock/libredlock.so"] = pathlib.Path(inside, "libredlock.so").read_bytes()
         for path in sorted(pathlib.Path(inside, "licenses").iterdir()):
@@ -69,20 +69,20 @@ def pack(directory: str, systems: str = "any", inside: str = "") -> str:
     files[f"{about}/RECORD"] = f"{record(files)}{about}/RECORD,,\n".encode()
     name = f"libredlock-{version()}-py3-none-{systems}.whl"
     with zipfile.ZipFile(pathlib.Path(directory, name), "w") as wheel:
-        for place, content in files.items():
-            entry = zipfile.ZipInfo(place)  # Of 1980, whenever it is made.
+        for member, content in files.items():
+            entry = zipfile.ZipInfo(member)  # The timestamp defaults to a fixed date in 1980.
             entry.external_attr = 0o644 << 16
             wheel.writestr(entry, content, zipfile.ZIP_DEFLATED)
     return name
 
 
 def build_wheel(directory: str, config_settings: object = None, metadata: object = None) -> str:
-    """What pip calls. Returns the name of the file."""
+    """The hook that pip calls. Returns the wheel's file name."""
     return pack(directory)
 
 
 def build_sdist(directory: str, config_settings: object = None) -> str:
-    """What "python -m build" calls first: it makes the wheel of this archive. Returns its name."""
+    """The hook that "python -m build" calls first. Returns the source archive's file name."""
     name = f"libredlock-{version()}"
     about = METADATA.format(version(), "MIT").encode()
     info = tarfile.TarInfo(f"{name}/PKG-INFO")

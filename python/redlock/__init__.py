@@ -147,8 +147,8 @@ class Lock(BaseLock):
         try:
             now(self._take(self._wait, use))
             return self._view_of(use)
-        except BaseException as trouble:
-            self._drop(trouble, use)
+        except BaseException as exc:
+            self._drop(exc, use)
             raise
 
     @ends_its_block
@@ -159,8 +159,8 @@ class Lock(BaseLock):
         try:
             use = self._to_end(_block)
             now(self._exit(use, kind, exception[0] if exception else None))
-        except BaseException as trouble:
-            self._drop(trouble, use or self._to_end(_block), self._keep)
+        except BaseException as exc:
+            self._drop(exc, use or self._to_end(_block), self._keep)
             raise
 
 

@@ -1,7 +1,7 @@
-"""The object that is freed when the program ends: see _End.
+"""Holds the _AtExit object of _mutex.py, whose finalizer closes all clients when the program exits.
 
-Python clears the variables of a module then, unless a daemon thread is in one of its functions.
-This module has none.
+At exit, Python clears a module's variables unless a daemon thread is running one of its functions.
+This module therefore has no functions.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Locks and clients whose waiting methods are awaited, whatever the event loop."""
+"""The base classes of the locks and clients for asyncio and Trio."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def described_as(blocking: Callable[..., Any]) -> Callable[[Method], Method]:
 
 
 class Ending(Operation):
-    """The end of a lease. A lease can be long, so all its listeners share one operation."""
+    """Waits until a lease is released or lost. Leases can be long, so listeners share one wait."""
 
     def __init__(self, completions: Completions) -> None:
         super().__init__()
@@ -47,8 +47,8 @@ class Ending(Operation):
             listener(self.status)
 
     @contextlib.contextmanager
-    def told_to(self, listener: Callable[[int], object]) -> Iterator[None]:
-        """Within the block, the listener is called with a status when the lease is over."""
+    def notifying(self, listener: Callable[[int], object]) -> Iterator[None]:
+        """Within the block, call the listener with a status when the lease is released or lost."""
         self.listeners.append(listener)
         try:
             yield
@@ -86,11 +86,11 @@ class AwaitedLock(BaseLock):
         mutex = self._mine()
         if mutex is not None:
             over = self._host.event()
-            with self._ending(mutex).told_to(lambda _: over.set()):
+            with self._ending(mutex).notifying(lambda _: over.set()):
                 await over.wait()
 
     def _lost(self, ending: Optional[Operation] = None) -> _errors.Error:
-        """What while_held() raises. It is Lost even if the client was closed."""
+        """Return the error for while_held(), which is Lost even if the client was closed."""
         if ending is not None and ending.status in (_errors.ELOST, _errors.EEXPIRED):
             return lib.lock_error(ending.status, ending.text, self.name)
         return lib.error(_errors.EEXPIRED, b"", self.name)
@@ -108,7 +108,8 @@ class AwaitedLock(BaseLock):
         ending: Optional[Ending] = mutex.ending and mutex.ending()
         if ending is None or ending.over or ending.completions is not completions:
             ending = Ending(completions)
-            mutex.ending = weakref.ref(ending)  # A mutex must not keep the loop and its tasks.
+            # A mutex must not keep the loop and its tasks alive.
+            mutex.ending = weakref.ref(ending)
             completions.begin(ending, lib.mutex_start, mutex.handle, lib.UNTIL_LOST, 0)
         return ending
 
@@ -117,8 +118,8 @@ class AwaitedLock(BaseLock):
         try:
             await self._take(self._wait, use)
             return self._view_of(use)
-        except BaseException as trouble:
-            self._drop(trouble, use)
+        except BaseException as exc:
+            self._drop(exc, use)
             raise
 
     @ends_its_block
@@ -129,8 +130,8 @@ class AwaitedLock(BaseLock):
         try:
             use = self._to_end(_block)
             await self._exit(use, kind, exception[0] if exception else None)
-        except BaseException as trouble:
-            self._drop(trouble, use or self._to_end(_block), self._keep)
+        except BaseException as exc:
+            self._drop(exc, use or self._to_end(_block), self._keep)
             raise
 
 

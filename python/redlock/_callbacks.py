@@ -1,9 +1,9 @@
-"""Functions of the program that the library calls on the thread of a client.
+"""The program's callbacks, which the library calls on the client's thread.
 
-A client lives on while it holds a lock, even if nothing refers to it, and it may call back once
-more while it ends. So the library gets functions that are never freed, and a number by which they
-find the callbacks of the program. That reference is weak until the client is dropped, since a
-callback is often a method of the object that has the client.
+A client stays open while it holds a lock, even if nothing refers to it, and it may call back once
+more while it closes. The library therefore gets entry points that are never freed, and an ID with
+which they look up the program's callbacks. That reference is weak until the client is dropped,
+because a callback is often a method of the object that owns the client.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ class Callbacks:
 
 _known: Dict[int, Callable[[], Optional[Callbacks]]] = {}
 _numbers = itertools.count(1)
-_here = threading.local()  # The number of the callbacks that run on this thread.
+_this_thread = threading.local()  # Its `number` is the ID of the running callbacks.
 
 
-def lend(callbacks: Callbacks, options: lib.Options) -> int:
-    """Put the callbacks into the options of a client. Returns their number; 0: there are none."""
+def register(callbacks: Callbacks, options: lib.Options) -> int:
+    """Install the callbacks in a client's options. Returns their ID, or 0 if there are none."""
     if callbacks == Callbacks(None, None, None):
         return 0
     number = next(_numbers)
@@ -52,7 +52,7 @@ def lend(callbacks: Callbacks, options: lib.Options) -> int:
 
 
 def keep(number: int, callbacks: Callbacks) -> None:
-    """The client is dropped, but may live on."""
+    """Keep the callbacks alive, because their client is unreferenced but may stay open."""
     if number != 0:
         _known[number] = lambda: callbacks
 
@@ -62,23 +62,23 @@ def _find(name: str, number: int) -> Any:
     return known and getattr(known(), name, None)
 
 
-def take_back(number: int) -> None:
-    """The client is closed."""
+def unregister(number: int) -> None:
+    """Forget the callbacks of a client that has been closed."""
     _known.pop(number, None)
 
 
-def is_in(number: int) -> bool:
+def in_callback(number: int) -> bool:
     """Whether this thread runs one of these callbacks, and so must not wait for the client."""
-    return number != 0 and getattr(_here, "number", 0) == number
+    return number != 0 and getattr(_this_thread, "number", 0) == number
 
 
 @contextlib.contextmanager
 def _run(number: int) -> Iterator[None]:
-    before, _here.number = getattr(_here, "number", 0), number
+    before, _this_thread.number = getattr(_this_thread, "number", 0), number
     try:
         yield
     finally:
-        _here.number = before  # One may lead to another.
+        _this_thread.number = before  # Callbacks can be nested.
 
 
 def _call(name: str, number: int, argument: Any) -> None:
@@ -91,27 +91,28 @@ def _call(name: str, number: int, argument: Any) -> None:
         log.exception("exception in the client's %s callback", name)
 
 
-def _tell_quorum(_: int, status: int, report: int, number: int) -> None:
+def _call_on_quorum(_: int, status: int, report: int, number: int) -> None:
     why = lib.Why()
     lib.report_text(report, status, lib.by(why))
     _call("on_quorum", number, None if status == 0 else lib.error(status, why.text))
 
 
-def _ask(_: int, address: bytes, at: int, number: int) -> int:
+def _call_credentials(_: int, address: bytes, at: int, number: int) -> int:
     try:
         with _run(number):
             user, password = _find("credentials", number)(address.decode())
         user = to_c_text("user", user) if user else None
         return int(lib.credentials_set(at, user, to_c_text("password", password)))
-    except BaseException as trouble:  # Its text may have the secret, and ctypes would print it.
-        return int(lib.credentials_fail(at, type(trouble).__name__.encode()))
+    # Its message may contain the secret, and ctypes would print it.
+    except BaseException as exc:
+        return int(lib.credentials_fail(at, type(exc).__name__.encode()))
 
 
-def _tell_line(_: int, line: bytes, number: int) -> None:
+def _call_trace(_: int, line: bytes, number: int) -> None:
     _call("trace", number, line.decode(errors="backslashreplace"))
 
 
-_trace = lib.Trace(_tell_line)
-_credentials = lib.Credentials(_ask)
-_on_quorum = lib.OnQuorum(_tell_quorum)
+_trace = lib.Trace(_call_trace)
+_credentials = lib.Credentials(_call_credentials)
+_on_quorum = lib.OnQuorum(_call_on_quorum)
 ENTRY_POINTS = _trace, _credentials, _on_quorum

@@ -1,7 +1,7 @@
-"""Who calls a method of a lock, and which `with` block ends.
+"""Identifies the caller of a lock's method, and the `with` block that is being exited.
 
-The current thread or task does not tell: a pool runs unrelated jobs on one thread, a generator can
-end its block on another one, and asyncio.wait_for() runs a call in a task of its own.
+The current thread or task is not enough: a pool runs unrelated jobs on one thread, a generator can
+exit its block on another thread, and asyncio.wait_for() runs a call in a separate task.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Callable, Optional, TypeVar, cast
 if TYPE_CHECKING:
     from ._uses import Use
 
-    Who = weakref.ref[Any]  # What Host.me() returns; weak, so that it can be freed.
+    Who = weakref.ref[Any]  # A weak reference to the result of Host.me().
 
 Method = TypeVar("Method", bound=Callable[..., Any])
 Result = TypeVar("Result")
@@ -28,13 +28,13 @@ def has_ended(caller: Any) -> bool:
     if isinstance(caller, threading.Thread):
         try:
             return not caller.is_alive()
-        except (AssertionError, RuntimeError):  # C code had started it, in the parent process.
+        except (AssertionError, RuntimeError):  # C code started the thread in the parent process.
             return True
     return caller is None or (hasattr(caller, "done") and bool(caller.done()))
 
 
 class _Function(functools.partial):  # type: ignore[type-arg]
-    """Passes for the function that it calls, so that inspect, help() and mock see a method."""
+    """Imitates the function that it wraps, so that inspect, help() and mock see a method."""
 
     __class__ = FunctionType  # type: ignore[assignment]
 
@@ -64,7 +64,7 @@ class Block:
 
     @staticmethod
     def entered_from(frame: Optional[FrameType]) -> Optional[Block]:
-        """None if the program calls the two methods itself."""
+        """Return the block being entered, or None if the program calls __enter__() directly."""
         latest = _looked_up.__dict__.pop("block", None)
         block: Optional[Block] = latest and latest()
         return block if block and block._place == (id(frame), frame and frame.f_code) else None
@@ -118,7 +118,7 @@ class _Exit(_Function):
 
 
 def ends_its_block(method: Callable[..., Result]) -> Callable[..., Result]:
-    """The exit method gets its Block as the argument _block."""
+    """Decorate an exit method, so that it receives its Block as the argument _block."""
     return _Exit(method)
 
 
@@ -146,8 +146,8 @@ class _Delegable(_Function):
 
 
 def for_its_caller(method: Method) -> Method:
-    """The coroutine acts for the task that made the call, whichever task runs it. An `async def`
-    cannot do that, since none of its code runs at the call."""
+    """Make a coroutine method act for the task that called it, whichever task runs it. A plain
+    `async def` cannot do that, because none of its code runs at the time of the call."""
     return cast(Method, functools.update_wrapper(_Delegable(method), method))
 
 
@@ -166,7 +166,8 @@ class _Visit:
         """Call this only on the thread of the visit."""
         try:
             _visit.reset(self.token)
-        except (ValueError, RuntimeError):  # It is from the context of which this is a copy.
+        # The token belongs to a context that this one was copied from.
+        except (ValueError, RuntimeError):
             return False
         self.token = _visit.set(self)
         return True
@@ -191,7 +192,8 @@ _this_thread = threading.local()
 
 
 def _only_worker(thread: Any) -> Optional[Worker]:
-    """None if the thread's pool can have others. Cached, because a job can outlive its pool."""
+    """Return the thread's Worker, or None unless it is the only thread of a pool. The result is
+    cached, because a job can outlive its pool."""
     if not hasattr(_this_thread, "worker"):
         pools = [each() for each in getattr(thread, "_args", ()) if isinstance(each, weakref.ref)]
         is_alone = any(getattr(pool, "_max_workers", 0) == 1 for pool in pools)
@@ -211,9 +213,10 @@ def _globals_of(module: str) -> object:
 
 
 def job_or_thread() -> object:
-    """A Worker, the future of a larger pool's job that runs here, or this thread in its context."""
+    """Identify the caller as a Worker, as the future of a job in a larger pool, or as this thread
+    in its current context."""
     thread = threading.current_thread()
-    if thread is threading.main_thread():  # No pool has it.
+    if thread is threading.main_thread():  # It never belongs to a pool.
         return thread
     frame, future, pool = sys._getframe().f_back, None, _globals_of("concurrent.futures.thread")
     # Around an async view under WSGI, Django sends jobs back to the thread of their request.

@@ -1,10 +1,10 @@
-"""Errors, and the statuses of the library that they stand for."""
+"""The package's exceptions, and the C status codes that they correspond to."""
 
 from __future__ import annotations
 
 from typing import Any, Dict, Optional, Tuple, Type, Union
 
-_NAME_MAX = 100  # Characters of a name that a message shows.
+_NAME_MAX = 100  # The maximum number of characters of a name that a message shows.
 
 
 def quoted(name: str) -> str:
@@ -22,7 +22,7 @@ class Error(Exception):
     def __init__(
         self, status: Union[int, str], words: str = "", name: Optional[str] = None
     ) -> None:
-        if isinstance(status, str):  # Celery makes errors anew from their text alone.
+        if isinstance(status, str):  # Celery recreates exceptions from their message alone.
             words = status
             status = next((of for of, kind in KINDS.items() if isinstance(self, kind)), EINVAL)
         super().__init__(words if name is None else f"lock {quoted(name)}: {words}")
@@ -81,4 +81,4 @@ KINDS: Dict[int, Type[Error]] = {
 }
 
 for _kind in (Error, Held, Lost, NotHeld, NoQuorum, Mismatch, Cancelled):
-    _kind.__module__ = "redlock"  # As programs know them.
+    _kind.__module__ = "redlock"  # Tracebacks show the public name.

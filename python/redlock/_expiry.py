@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 INTERVAL_S = 0.1
 
-# Signal handlers and finalizers use locks too, so these rely on atomic operations, not on a guard.
+# Signal handlers and finalizers use locks too, so these rely on atomic operations, not on a mutex.
 _watched: Dict[Expiry, bool] = {}
 _pollers: Dict[str, Optional[_Poller]] = {}  # At most one entry, which is None after the exit.
 forget_after_fork(_watched.clear)
@@ -55,7 +55,8 @@ class Expiry:
 
 
 def _is_uwsgi_master() -> bool:
-    """It forks without Python's hooks, so a thread that waits for the GIL would hang a worker."""
+    """The uWSGI master forks without running Python's hooks, so a thread that waits for the GIL
+    would hang a worker."""
     worker_id = getattr(sys.modules.get("uwsgi"), "worker_id", None)
     return worker_id is not None and bool(worker_id() == 0)
 
@@ -75,7 +76,7 @@ class _Poller:
         if self.is_chosen():
             try:
                 _thread.start_new_thread(self.run, ())
-            except RuntimeError:  # There can be no more threads. The end of the block still logs.
+            except RuntimeError:  # No thread can be started. Exiting the block still logs the loss.
                 _pollers.clear()
 
     def run(self) -> None:

@@ -12,7 +12,7 @@ from typing import Callable, Dict, List
 
 _pid = os.getpid()
 _clears: List[Callable[[], object]] = []
-# One for each process, since a thread of the parent may have had its guard during the fork.
+# One lock per process ID, because a thread of the parent may have held its lock during the fork.
 _guards: Dict[int, threading.RLock] = {}
 
 
@@ -23,7 +23,8 @@ def forget_after_fork(clear: Callable[[], object]) -> None:
 
 def notice_fork() -> None:
     if _pid != os.getpid():
-        with _guards.setdefault(os.getpid(), threading.RLock()):  # One thread does it for all.
+        # Only one thread may reset the state.
+        with _guards.setdefault(os.getpid(), threading.RLock()):
             if _pid != os.getpid():
                 _forget()
 
@@ -36,5 +37,5 @@ def _forget() -> None:
     _guards.clear()
 
 
-# Also for a child that has the id of its parent, in another PID namespace.
+# This also covers a child that has the same PID as its parent, in another PID namespace.
 os.register_at_fork(after_in_child=_forget)

@@ -15,7 +15,7 @@ _PARTS_OF_URLS = (
     "host port db username user password ssl unix_socket_path url nodes servers masters "
     "connection_details connection_pool redis"
 )
-OF_CLIENT = {
+CLIENT_HINTS = {
     **dict.fromkeys(_PARTS_OF_URLS.split(), URL_FORM),
     **dict.fromkeys(("sentinels", "sentinel_kwargs", "service_name", "master_name"), SENTINEL_FORM),
     "startup_nodes": CLUSTER_FORM,
@@ -27,7 +27,7 @@ OF_CLIENT = {
     "ssl_certfile": "use tls_cert_file",
     "ssl_keyfile": "use tls_key_file",
 }
-OF_LOCK = {
+LOCK_HINTS = {
     "timeout": "use ttl for the length of the lease, or wait for the time to wait",
     **dict.fromkeys(("expire", "auto_release_time"), "use ttl, in seconds"),
     **dict.fromkeys(("blocking", "blocking_timeout", "retry_count"), "use wait, in seconds"),
@@ -36,17 +36,18 @@ OF_LOCK = {
 
 
 class WrongCall(Error, TypeError):
-    """Python itself raises a TypeError for such a call."""
+    """Also a TypeError, because that is what Python itself raises for such a call."""
 
 
 def refuse_more_urls(what: str, *following: object) -> None:
-    """`following`: the arguments after the servers."""
+    """Raise if there is a URL in `following`, the arguments that come after the servers."""
     if any(map(is_url, following)):
         raise WrongCall(_errors.EINVAL, f"{what}: expected one argument, not several: {URL_FORM}")
 
 
 def with_hints(hints: Dict[str, str]) -> Callable[[Method], Method]:
-    """The method keeps its signature, so that help() and type checkers know only our options."""
+    """Make a method reject the keywords in `hints` with advice. It keeps its signature, so help()
+    and type checkers see only our options."""
 
     def decorate(method: Method) -> Method:
         @functools.wraps(method)
@@ -54,7 +55,7 @@ def with_hints(hints: Dict[str, str]) -> Callable[[Method], Method]:
             for name in keywords:
                 if name in hints:
                     raise WrongCall(_errors.EINVAL, f"{name}: no such option: {hints[name]}")
-            if hints is OF_CLIENT:
+            if hints is CLIENT_HINTS:
                 refuse_more_urls("urls", *arguments[2:])
             return method(*arguments, **keywords)
 

@@ -1,7 +1,7 @@
-"""The C library: its structs and functions, under their own names.
+"""The ctypes declarations of the C library's structs and functions.
 
-None of its threads runs Python, unless the program gives a client a callback: see _callbacks.py.
-So leases are renewed whatever Python does.
+The library's threads run no Python code unless the program gives a client a callback (see
+_callbacks.py), so leases are renewed even while the interpreter is busy.
 """
 
 from __future__ import annotations
@@ -133,12 +133,12 @@ _IN_WHEEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "libredlock
 _MACOS_FOLDERS = "/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"
 
 
-_ssl_importer = 0  # A process ID.
+_ssl_importer = 0  # The ID of the process that has started to import _ssl.
 
 
 def load_pythons_openssl() -> None:
-    """The library uses the libssl that the process has already, else the system's. After this call
-    that is the one of Python's ssl module, which in conda, for example, is a private copy."""
+    """Load the libssl of Python's ssl module, which in conda, for example, is a private copy. The
+    library prefers a libssl that is already loaded to the system's."""
     global _ssl_importer
     if _ssl_importer not in (0, os.getpid()):
         return  # If the fork interrupted the parent's import, its lock is never released here.
@@ -195,12 +195,12 @@ _library = _load()
 
 
 def _slow(name: str, result: Any, *arguments: Any) -> Callable[..., Any]:
-    """Other threads go on meanwhile. For functions that wait, or call the program."""
+    """Bind a function that may block or call back into Python. Calls release the GIL."""
     return ctypes.CFUNCTYPE(result, *arguments)(("redlock_" + name, _library))
 
 
 def _quick(name: str, result: Any, *arguments: Any) -> Callable[..., Any]:
-    """Never waits for a thread that runs Python."""
+    """Bind a function that never waits for a thread that runs Python. Calls keep the GIL."""
     return ctypes.PYFUNCTYPE(result, *arguments)(("redlock_" + name, _library))
 
 
@@ -244,36 +244,36 @@ LOCK, EXTEND, UNLOCK, UNTIL_AT_RISK, UNTIL_LOST = range(5)
 NODE_UP = 2
 
 
-def _in_seconds(words: str, of_lock: bool) -> str:
+def _in_seconds(message: str, of_lock: bool) -> str:
     """An error about an option begins with its member, such as ttl_ms. Reword it with the names and
     the unit that Python has."""
-    if not re.match(r"[a-z_]+_ms: ", words):  # It may be about a line of the settings file.
-        return re.sub(r"(: line \d+: [a-z-]+: expected 1 to [a-z_]+)_ms\b", r"\1", words)
-    ours, of, path = words.partition(", of ")  # The path of that file stays as it is.
+    if not re.match(r"[a-z_]+_ms: ", message):  # It may be about a line of the settings file.
+        return re.sub(r"(: line \d+: [a-z-]+: expected 1 to [a-z_]+)_ms\b", r"\1", message)
+    ours, of, path = message.partition(", of ")  # The path of that file stays as it is.
     ours = re.sub(r"\b(\d+)\b( ms)?", lambda ms: f"{int(ms[1]) / 1000:.10g} s", ours)
     ours = ours.replace("_ms", "")
     # Programs that were written for the first version look for this part in its original form.
-    original = re.match(r"ttl_ms: .*?max_ttl_ms, \d+", words) if of_lock else None
+    original = re.match(r"ttl_ms: .*?max_ttl_ms, \d+", message) if of_lock else None
     return ours + of + path + (f" ({original[0]})" if original else "")
 
 
 def respelled(text: bytes) -> str:
     """A message of the library, with Python's names for the options that put a lease at risk."""
-    words = text.decode(errors="backslashreplace")
-    return re.sub(r"(, because max_hold|Next: set at_risk)_ms\b", r"\1", words)
+    message = text.decode(errors="backslashreplace")
+    return re.sub(r"(, because max_hold|Next: set at_risk)_ms\b", r"\1", message)
 
 
 def error(status: int, text: bytes = b"", name: Optional[str] = None) -> _errors.Error:
-    """`text` does not name the lock."""
-    words = respelled(text or strerror(status))
+    """Create the exception for a status, from a `text` that does not name the lock."""
+    message = respelled(text or strerror(status))
     if status == _errors.EINVAL:
-        words = _in_seconds(words, name is not None)
-    return _errors.KINDS.get(status, _errors.Error)(status, words, name)
+        message = _in_seconds(message, name is not None)
+    return _errors.KINDS.get(status, _errors.Error)(status, message, name)
 
 
 def lock_error(status: int, text: bytes, name: Optional[str]) -> _errors.Error:
-    """For an operation on a lock. The library's text names the lock, unless the operation never
-    began: then it is only that of the status."""
+    """Create the exception for a failed lock operation. The library's text already names the lock,
+    unless the operation never started, in which case it is just the description of the status."""
     if text in (b"", strerror(status)):
         return error(status, text, name)
     made = error(status, text)

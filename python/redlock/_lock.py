@@ -1,6 +1,6 @@
-"""What a lock does, for threads and event loops alike.
+"""The base class of the locks for threads, asyncio and Trio.
 
-Methods that wait are coroutines here: see Host.
+Methods that wait are coroutines here, even for threads. Host in _operations.py explains why.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def add_context(error: BaseException, lost: Error) -> None:
         lost.__context__, error.__context__ = error.__context__, lost
 
 
-class Unsent:
+class Unpicklable:
     """An object that cannot be sent to another process, since it has connections."""
 
     def __reduce__(self) -> NoReturn:
@@ -61,7 +61,7 @@ class Unsent:
         raise TypeError(f"a redlock {kind} cannot be sent to another process: create one there")
 
 
-class BaseLock(Unsent, Viewable):
+class BaseLock(Unpicklable, Viewable):
     """A lock on one name, or on several names that are acquired all together or not at all.
 
     Create one with Client.lock(), which also describes the options. Use it in a `with` statement
@@ -93,7 +93,7 @@ class BaseLock(Unsent, Viewable):
     lease expires or, with renew=True, until the client is closed or the program exits.
     """
 
-    _host: Host  # What the lock is used by: threads, or event loops of one kind.
+    _host: Host  # Implements waiting for threads, asyncio or Trio.
     _is_awaited = False
 
     def __init__(
@@ -128,15 +128,15 @@ class BaseLock(Unsent, Viewable):
         unless_held = option_flag("unless_held", unless_held)
         permits = 0 if permits is None else option_number("permits", permits)
         self._wait, self._keep, self._permits, self._shared = wait, keep, permits, shared
-        wait_ms(wait)  # Raises if it is no number.
+        wait_ms(wait)  # Raises if it is not a number.
         self._on_at_risk, self._on_lost, self._on_waiting = on_at_risk, on_lost, on_waiting
         if (on_at_risk, on_lost, on_waiting) != (None, None, None):
             check_callbacks(
                 self.name, on_at_risk=on_at_risk, on_lost=on_lost, on_waiting=on_waiting
             )
         if keep and (shared or permits):
-            words = "keep: cannot be combined with shared or permits"
-            raise Error(_errors.EINVAL, words, self.name)
+            message = "keep: cannot be combined with shared or permits"
+            raise Error(_errors.EINVAL, message, self.name)
         options = lib.LockOptions.from_buffer_copy(_DEFAULTS)
         options.permits, options.shared, options.unless_held = permits, shared, unless_held
         for option, seconds in ("ttl", ttl), ("at_risk", at_risk), ("max_hold", max_hold):
@@ -144,7 +144,8 @@ class BaseLock(Unsent, Viewable):
             if ms != 0:
                 setattr(options, option + "_ms", ms)
         if quorum_wait is not None:
-            options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)  # 0: no limit.
+            # At least 1 ms, because 0 means no limit in C.
+            options.quorum_wait_ms = max(option_ms("quorum_wait", quorum_wait), 1)
         options.auto_renew, options.fence = option_flag("renew", renew), option_flag("fence", fence)
         if token is not None:
             self._token = ctypes.create_string_buffer(to_bytes("token", token))
@@ -190,13 +191,13 @@ class BaseLock(Unsent, Viewable):
         at, options = lib.by(handle), lib.by(self._options)
         first = (names[0], len(names[0])) if names else ()
 
-        def make(of: ctypes.c_void_p) -> Any:
-            # Here, since threads that share this object come here one after the other.
+        def make(c_client: ctypes.c_void_p) -> Any:
+            # Set this under the client's guard, because threads may share the options.
             self._options.error = ctypes.addressof(why)
             if count == 1:
-                return lib.mutex_new(at, of, *first, options)
+                return lib.mutex_new(at, c_client, *first, options)
             all_names = (lib.Resource * count)(*[lib.Resource(name, len(name)) for name in names])
-            return lib.mutex_new_all(at, of, all_names, count, options)
+            return lib.mutex_new_all(at, c_client, all_names, count, options)
 
         status = client.call(make)
         if status != 0:
@@ -207,7 +208,7 @@ class BaseLock(Unsent, Viewable):
         client = self._client._open_client()
         while self._unused:
             mutex = self._unused.pop()
-            if mutex.client is client:  # Else the mutex belongs to a parent process.
+            if mutex.client is client:  # Otherwise it belongs to a parent process.
                 return mutex
         return self._new_mutex(client)
 
@@ -222,10 +223,10 @@ class BaseLock(Unsent, Viewable):
         if not self._unused and not use.is_viewed:
             self._unused.append(mutex)
 
-    # Whose lease it is.
+    # Finding the caller's lease.
 
     def _callers(self) -> Sequence[Who]:
-        """The caller, and then the tasks that have handed the call to it."""
+        """Return the current thread or task, followed by the tasks on whose behalf it runs."""
         me = weakref.ref(self._host.me())
         return (me, *self._acts_for.get(me, ()))
 
@@ -234,7 +235,7 @@ class BaseLock(Unsent, Viewable):
         if view is not None:
             return uses.seen_through(view, self._callers() if uses.has_marks else ())
         only = uses.only()
-        if not uses.contended:  # Saves finding out who calls.
+        if not uses.contended:  # Avoids the cost of identifying the caller.
             return only
         return uses.own(self._callers()) or only
 
@@ -254,7 +255,7 @@ class BaseLock(Unsent, Viewable):
         return None if use.in_block and not use.is_orphan() else use
 
     def _to_end(self, block: Optional[Block]) -> Optional[Use]:
-        """The use of the block that ends. Programs can also call the exit method themselves."""
+        """Return the Use of the block being exited. Programs may also call __exit__() directly."""
         use = None if block is None else block.use
         if use in self._uses.open:
             return use
@@ -287,7 +288,8 @@ class BaseLock(Unsent, Viewable):
         self._watch_block(use, mutex)
         for key in self._keys(use.callers):
             _holders[key] = use
-        if self._on_at_risk is not None:  # First, since the lease may be over already.
+        # This comes first, because the lease may already have expired.
+        if self._on_at_risk is not None:
             Watch(self, use, mutex, lib.UNTIL_AT_RISK, self._on_at_risk).begin()
         if self._on_lost is not None:
             Watch(self, use, mutex, lib.UNTIL_LOST, self._on_lost).begin()
@@ -312,14 +314,15 @@ class BaseLock(Unsent, Viewable):
         use = self._uses.busy.get(mutex)
         if use is not None and use.may_warn and self._is_in_own_way(use.callers):
             use.may_warn = False
-            words = "this thread or task waits for itself: it holds the lock through another object"
-            log.warning("%s", Error(_errors.EBUSY, words, self.name))
+            text = "this thread or task waits for itself: it holds the lock through another object"
+            log.warning("%s", Error(_errors.EBUSY, text, self.name))
 
     # Operations.
 
     def _run(self, mutex: Mutex, what: int, wait: int = 0) -> Awaitable[Operation]:
-        """Run the operation to its end."""
-        if what not in (lib.LOCK, lib.UNLOCK):  # Those two have just looked.
+        """Start an operation, and return an awaitable for its result."""
+        # The callers of these two have just checked for a fork.
+        if what not in (lib.LOCK, lib.UNLOCK):
             notice_fork()  # The wait must not use the completions of a parent process.
         mutex.client.refuse_callbacks(self._name)
         waits = (self, mutex) if what == lib.LOCK else (None, None)
@@ -333,8 +336,8 @@ class BaseLock(Unsent, Viewable):
             if mine is self._uses.of_job(callers[0]) or (limit == 0 and not use.in_block):
                 raise self._already_held(wait)
         if self._is_token_in_use():
-            words = "token: only one thread or task at a time can use this lock object"
-            raise Error(_errors.EBUSY, words, self.name)
+            message = "token: only one thread or task at a time can use this lock object"
+            raise Error(_errors.EBUSY, message, self.name)
         mutex, waiting, new = self._get_unused(), _waiting, use
         before = None if mine is None else mine.mutex
         try:
@@ -345,9 +348,9 @@ class BaseLock(Unsent, Viewable):
             if operation.status == 0:
                 self._got(use, mutex)
                 return
-        except BaseException:  # Ctrl-C, a task that was cancelled, a time limit.
+        except BaseException:  # For example Ctrl-C, a cancelled task or a timeout.
             mutex.abandon()
-            new.in_block = False  # A new block does not begin.
+            new.in_block = False  # The block is not entered.
             self._uses.end(use)
             raise
         finally:
@@ -371,17 +374,18 @@ class BaseLock(Unsent, Viewable):
         return error
 
     def _already_held(self, wait: Optional[float]) -> Error:
-        words = "already held by this thread or task"
-        if (self._permits > 1 or self._shared) and wait_ms(wait) != 0:  # There may be room.
-            words += ": use a separate lock object for each lease"
-            return Error(_errors.EBUSY, words, self.name)
+        message = "already held by this thread or task"
+        # Another lease may be available.
+        if (self._permits > 1 or self._shared) and wait_ms(wait) != 0:
+            message += ": use a separate lock object for each lease"
+            return Error(_errors.EBUSY, message, self.name)
         if wait is None:
-            return Error(_errors.EBUSY, f"{words}, which would wait for itself", self.name)
-        return Held(_errors.EHELD, words, self.name)  # The wait would be in vain.
+            return Error(_errors.EBUSY, f"{message}, which would wait for itself", self.name)
+        return Held(_errors.EHELD, message, self.name)  # Waiting could not succeed.
 
     async def _acquire(self, blocking: Optional[bool], timeout: Optional[float]) -> bool:
         blocking = option_flag("blocking", blocking, True)
-        wait_ms(timeout, "timeout")  # Raises if it is no number.
+        wait_ms(timeout, "timeout")  # Raises if it is not a number.
         if blocking and timeout is None:
             await self._take(self._wait, Use())
             return True
@@ -412,14 +416,15 @@ class BaseLock(Unsent, Viewable):
             raise lib.lock_error(operation.status, operation.text, self.name)
 
     async def _adopt(self, use: Optional[Use], mutex: Mutex) -> Operation:
-        """Continue the lease of another process. For the library, the program knows of a success
-        once it is collected. But an exception or close() can still come before this returns."""
-        known = use is not None and use.mutex is mutex  # It has had a lease, which has ended.
+        """Take over the lease of another process. The library considers the program informed once
+        the result is collected, but an exception or close() can still occur before this returns."""
+        # The mutex had a lease that is no longer valid.
+        known = use is not None and use.mutex is mutex
         try:
             self._uses.busy[mutex] = use or Use()
             mutex.spare()
             operation = await self._run(mutex, lib.EXTEND)
-            self._uses.busy.pop(mutex, None)  # Else the new use would count this as a rival.
+            self._uses.busy.pop(mutex, None)  # Otherwise the new use would count this as a rival.
             if operation.status in (0, _errors.ECANCELED) and mutex.closing:
                 operation.status = _errors.ECLOSED
             if operation.status == 0:
@@ -445,7 +450,7 @@ class BaseLock(Unsent, Viewable):
         elif mutex.client.forked:
             self._uses.end(use)
             raise NotHeld(_errors.EFORKED, "the lock belongs to the parent process", self.name)
-        elif not mutex.held and self._is_token_in_use():  # The token is that of the next lease.
+        elif not mutex.held and self._is_token_in_use():  # A later lease now has the token.
             return self._leave(use)
         try:
             mutex.unwatch()
@@ -478,12 +483,12 @@ class BaseLock(Unsent, Viewable):
         mine = self._uses.own(self._callers())
         others = len(self._uses.open) > (mine in self._uses.open) or (mine and mine.has_rivals)
         here = " by this thread or task" if others or self._uses.busy else ""
-        words = f"the lock is not held{here}: it was released before, or never acquired"
-        return NotHeld(status, words, self.name)
+        message = f"the lock is not held{here}: it was released before, or never acquired"
+        return NotHeld(status, message, self.name)
 
     async def _exit(self, use: Optional[Use], kind: object, error: object) -> None:
         try:
-            # Without a lease, do not release by the token: another process may have continued it.
+            # Without a lease, do not release by token: another process may have adopted the lock.
             if use is None:
                 raise self._not_held(_errors.EEXPIRED)
             mutex, left = use.mutex, use.left and use.in_block
@@ -497,16 +502,16 @@ class BaseLock(Unsent, Viewable):
             else:
                 await self._release(use, ends_block=True)
         except NoQuorum:
-            pass  # The work is done. The client asks the other servers later, or the lease ends.
-        except Error as trouble:
-            if kind is None:  # Else the exception of the block is reported.
+            pass  # The work is done. The client retries the other servers, or the lease expires.
+        except Error as exc:
+            if kind is None:  # Otherwise the block's own exception takes precedence.
                 raise
-            if isinstance(error, BaseException) and type(trouble) is Lost:
-                add_context(error, trouble.with_traceback(None))
+            if isinstance(error, BaseException) and type(exc) is Lost:
+                add_context(error, exc.with_traceback(None))
 
-    def _drop(self, trouble: object, use: Optional[Use], keep: bool = False) -> None:
-        """Ctrl-C can come at any moment, also when the lock has just been acquired."""
-        if use is not None and not isinstance(trouble, Error):
+    def _drop(self, exc: object, use: Optional[Use], keep: bool = False) -> None:
+        """Clean up after an interruption such as Ctrl-C, which may come right after a grant."""
+        if use is not None and not isinstance(exc, Error):
             mutex, use.in_block = use.mutex, False
             if mutex is not None:
                 if keep:
@@ -514,7 +519,7 @@ class BaseLock(Unsent, Viewable):
                 mutex.abandon()
             self._uses.end(use)
 
-    # Methods that ask no server.
+    # Methods that contact no server.
 
     def leave(self) -> None:
         """Give up the lock without releasing it, so that it stays taken until its lease expires.
@@ -592,7 +597,7 @@ class BaseLock(Unsent, Viewable):
 
 
 class Watch(Operation):
-    """Calls the program when a lease is at risk, or lost."""
+    """Calls on_at_risk or on_lost when a lease is at risk or lost."""
 
     always_has_text = True
 
@@ -609,11 +614,11 @@ class Watch(Operation):
 
     def end(self) -> None:
         self.over = True
-        # Else the lock was released, or the other watch reports the loss.
+        # Skip the callback if the lock was released, or if the other watch reports the loss.
         if self.lease.loss(self.status) if self.until == lib.UNTIL_LOST else self.status == 0:
-            self.watched._host.start(self.tell)
+            self.watched._host.start(self.notify)
 
-    def tell(self) -> None:
+    def notify(self) -> None:
         if self.status == 0:
             # on_at_risk receives only the lock, so the reason goes to the log. Without renewal,
             # the callback may be the program's usual way to extend the lease.
@@ -622,7 +627,7 @@ class Watch(Operation):
             write("lock %s: %s", _errors.quoted(self.watched.name), lib.respelled(self.text))
         lock, me, latest = self.watched, self.watched._host.me(), self.watched._uses.latest
         before, lock._uses.contended = latest.pop(me, None), True
-        # The callback asks about this lease, or about none if it is gone.
+        # Inside the callback, the lock refers to this lease, or to none if it is gone.
         use = latest[me] = self.use if self.use.mutex is self.lease else Use()
         use.marks = self.use.marks
         call(self.callback, lock)
@@ -630,6 +635,6 @@ class Watch(Operation):
             del latest[me]
             if before is not None:
                 latest[me] = before
-        if self.status == 0:  # The risk can come again, unless the client is closed.
+        if self.status == 0:  # The lease can be at risk again, unless the client is closed.
             with contextlib.suppress(Cancelled):
                 Watch(lock, self.use, self.lease, self.until, self.callback).begin()

@@ -1,13 +1,13 @@
-"""Clients and mutexes of the library, and what becomes of them when nothing refers to them.
+"""Wrappers for the C library's clients and mutexes, and their cleanup on collection and at exit.
 
-A lock stays held though the program refers to neither the lock nor its client any more:
+A lock stays held even if the program no longer refers to the lock or to its client:
 
     if Client().lock("nightly", ttl=60).acquire(blocking=False):
         work()
 
-The library keeps such leases. A client that was dropped is closed when it has none any more. At the
-end of the program all clients are closed, which releases what they hold. The exception is an
-adoption whose result was collected while the task that asked for it has not run yet: it is left.
+The library keeps such leases, and an unreferenced client is closed once it holds none. When the
+program exits, all clients are closed, which releases their locks. The exception is an adopted lease
+whose result has been collected, but whose task has not resumed yet: it stays on the servers.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
 
 from . import _anchor, _errors
 from . import _library as lib
-from ._callbacks import ENTRY_POINTS, Callbacks, is_in, keep, lend, take_back
+from ._callbacks import ENTRY_POINTS, Callbacks, in_callback, keep, register, unregister
 from ._expiry import Expiry
 from ._forks import forget_after_fork, notice_fork
 
@@ -43,7 +43,7 @@ def _other_threads() -> List[threading.Thread]:
 
 
 class _LastClose:
-    """Closes a client, even if Python has ended and has cleared this module.
+    """Closes a client, even while the interpreter is finalizing and has cleared this module.
 
     From then on, Python stops any thread that calls it, so a client with callbacks may never finish
     closing. It cannot stay open either, because a still later callback would crash the process. A
@@ -53,13 +53,13 @@ class _LastClose:
     def __init__(self) -> None:
         libc = ctypes.CDLL(None)
         self.create, self.try_join = libc.pthread_create, getattr(libc, "pthread_tryjoin_np", None)
-        self.close, self.sleep, self.is_late = lib.blocking_close, libc.usleep, sys.is_finalizing
+        self.close, self.sleep, self.finalizing = lib.blocking_close, libc.usleep, sys.is_finalizing
         self.thread = ctypes.c_void_p()
         self.thread_at = lib.by(self.thread)
         self.entry_points = ENTRY_POINTS  # They must outlive the clients.
 
     def __call__(self, handle: Optional[ctypes.c_void_p], callbacks: int) -> None:
-        if not (handle and callbacks and self.is_late()):
+        if not (handle and callbacks and self.finalizing()):
             self.close(handle)
         elif self.create(self.thread_at, None, self.close, handle) == 0:
             for _ in range(100):
@@ -68,34 +68,34 @@ class _LastClose:
                     return
 
 
-class _End:
-    """Clients that are open when the program ends.
+class _AtExit:
+    """Tracks the open clients, and closes them when the program exits.
 
-    This object is freed when no other thread can run any more. The clients then release their
-    locks, so that the next program need not wait until the leases are over.
+    This object is freed once no other thread can run. The clients then release their locks, so that
+    the next program need not wait for the leases to expire.
     """
 
     def __init__(self) -> None:
         self.clients: weakref.WeakSet[OpenClient] = weakref.WeakSet()
-        # Of clients that nothing refers to any more, but that had a lock when they were looked at:
-        # with the number of their callbacks.
+        # The handle and callback ID of each unreferenced client that still held a lock when it was
+        # last checked.
         self.dropped: List[Tuple[ctypes.c_void_p, int]] = []
-        self.comes = False  # Before the end of this process, even if it is a child.
+        self.is_hooked = False  # Whether hook_multiprocessing() has taken effect.
         self.spared: Set[Mutex] = set()  # Closing their clients must not release them.
         self.remains: weakref.WeakValueDictionary[int, _Remains] = weakref.WeakValueDictionary()
 
     def close_unused(
         self,
         close: Callable[..., int] = lib.blocking_close_unused,
-        is_late: Callable[[], bool] = sys.is_finalizing,
+        is_finalizing: Callable[[], bool] = sys.is_finalizing,
     ) -> None:
-        """Close the clients that were dropped and have no lock any more."""
-        if is_late():  # __del__() is about to close them.
+        """Close the unreferenced clients that no longer hold a lock."""
+        if is_finalizing():  # __del__() is about to close them.
             return
         for _ in range(len(self.dropped)):
             try:
                 handle, number = self.dropped.pop(0)
-            except IndexError:  # Another thread looks after them.
+            except IndexError:  # Another thread is handling them.
                 return
             # The callbacks of a dropped client can keep its mutexes from ever being freed.
             for reference in self.remains.valuerefs() if number else ():
@@ -105,20 +105,21 @@ class _End:
             if close(handle) == _errors.EBUSY:
                 self.dropped.append((handle, number))
             else:
-                take_back(number)
+                unregister(number)
         if self.dropped and _after_collection not in gc.callbacks:
             gc.callbacks.append(_after_collection)
 
-    def come_in_time(self) -> None:
-        """Children of multiprocessing end by os._exit(), after their finalizers."""
+    def hook_multiprocessing(self) -> None:
+        """Register a finalizer in a multiprocessing child, because it exits with os._exit()."""
         util: Any = sys.modules.get("multiprocessing.util")
-        if util is None or self.comes or not hasattr(util.process, "parent_process"):
+        if util is None or self.is_hooked or not hasattr(util.process, "parent_process"):
             return
-        self.comes = True
+        self.is_hooked = True
         if util.process.parent_process() is not None:
-            util.Finalize(None, self.end_child, exitpriority=-100)  # After those of the program.
-        else:  # It may be a child that does not know yet: see its start method "forkserver".
-            util.register_after_fork(self, _End.come_again)
+            # This priority runs it after the program's own finalizers.
+            util.Finalize(None, self.end_child, exitpriority=-100)
+        else:  # With the "forkserver" start method, this may be a child that is not set up yet.
+            util.register_after_fork(self, _AtExit.hook_again)
 
     def end_child(self) -> None:
         """Older versions of Python wait for a child's threads only after its finalizers."""
@@ -140,21 +141,22 @@ class _End:
         if not _other_threads():
             self.__del__()
 
-    def come_again(self) -> None:
-        self.comes = False
-        self.come_in_time()
+    def hook_again(self) -> None:
+        self.is_hooked = False
+        self.hook_multiprocessing()
 
     # Default arguments stay valid when Python has already cleared the module.
     def __del__(
         self,
         close: _LastClose = _LastClose(),
-        is_late: Callable[[], bool] = sys.is_finalizing,
+        is_finalizing: Callable[[], bool] = sys.is_finalizing,
     ) -> None:
         for client in list(self.clients):
-            # A thread that was stopped while it began something has the guard for ever, and guards
-            # of gevent and eventlet cannot be used any more.
-            late, guard = is_late(), client.guard
-            if not client.begins if late else guard.acquire(blocking=False):
+            # During finalization, test the counter instead of the guard: a thread that was stopped
+            # in call() holds the guard forever, and the locks of gevent and eventlet no longer
+            # work.
+            late, guard = is_finalizing(), client.guard
+            if not client.active_calls if late else guard.acquire(blocking=False):
                 handle, client.handle = client.handle, None
                 if not late:
                     guard.release()
@@ -164,40 +166,44 @@ class _End:
             close(*self.dropped.pop())
 
 
-_anchor.end = _End()
+_anchor.end = _AtExit()
 
 
-def _end() -> _End:
-    end: _End = _anchor.end
+def _end() -> _AtExit:
+    end: _AtExit = _anchor.end
     return end
 
 
 def _after_collection(
-    phase: str, info: Dict[str, int], end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end)
+    phase: str,
+    info: Dict[str, int],
+    end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end),
 ) -> None:
     """The last lease of a dropped client may have expired since the previous full collection."""
-    others = end() if phase == "stop" and info["generation"] == 2 else None
-    if others is not None:
-        others.close_unused()
+    cleanup = end() if phase == "stop" and info["generation"] == 2 else None
+    if cleanup is not None:
+        cleanup.close_unused()
 
 
 class OpenClient:
-    """A client of the library."""
+    """Wraps a struct redlock_blocking."""
 
     def __init__(self, urls: Sequence[bytes], options: lib.Options, callbacks: Callbacks) -> None:
         self.handle: Optional[ctypes.c_void_p] = None
-        self.is_parents = False  # See forked.
+        # Whether it was inherited through a fork. Read it through `forked`.
+        self.is_inherited = False
         notice_fork()
-        # When it last warned of the restart guard (True), and of anything else. The guard often
-        # follows an outage, whose warning must not hide it.
+        # The time of the last warning about the restart guard (key True) and about anything else
+        # (key False). The guard often follows an outage, whose warning must not suppress it.
         self.logged = {True: -math.inf, False: -math.inf}
-        self.restart_guard = -math.inf, False  # When is_in_restart_guard() last asked; its answer.
+        # The time and result of the last query by is_in_restart_guard().
+        self.restart_guard = -math.inf, False
         # The client must not close while another thread begins an operation. The guard is
         # reentrant, since a signal handler may drain the client in the middle of such a call.
         self.guard = threading.RLock()
-        self.begins = 0
-        self.spared = _end().spared  # Of all clients.
-        self.lent, self.callbacks = callbacks, lend(callbacks, options)
+        self.active_calls = 0
+        self.spared = _end().spared  # All clients share this set.
+        self.callback_functions, self.callbacks = callbacks, register(callbacks, options)
         why, handle = lib.Why(), ctypes.c_void_p()
         texts = (ctypes.c_char_p * len(urls))(*urls)
         status = lib.blocking_open(lib.by(handle), texts, len(urls), lib.by(options), lib.by(why))
@@ -208,38 +214,38 @@ class OpenClient:
         end = _end()
         end.clients.add(self)
         end.close_unused()
-        end.come_in_time()
+        end.hook_multiprocessing()
         if self.callbacks:
-            _callers.add(self)
+            _clients_with_callbacks.add(self)
 
     @property
     def forked(self) -> bool:
         """Whether this is a child of the process that opened the client."""
         notice_fork()
-        return self.is_parents
+        return self.is_inherited
 
-    def is_stuck(self, is_late: Callable[[], bool] = sys.is_finalizing) -> bool:
-        """Whether its thread may never answer, because it has called Python after Python ended."""
-        return self.callbacks != 0 and is_late()
+    def is_stuck(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> bool:
+        """Whether the client's thread may hang, because it may call Python during finalization."""
+        return self.callbacks != 0 and is_finalizing()
 
     def call(self, function: Callable[[ctypes.c_void_p], Any]) -> int:
         """Call the function with the handle of the client. The function may wait for the thread of
         the client, so that thread must never wait for the guard."""
         self.refuse_callbacks()
         with self.guard:
-            self.begins += 1
+            self.active_calls += 1
             try:
                 return _errors.ECLOSED if self.handle is None else int(function(self.handle))
             finally:
-                self.begins -= 1
+                self.active_calls -= 1
 
     def refuse_callbacks(self, name: Optional[str] = None) -> None:
-        """Call this before waiting for the thread of the client."""
+        """Raise if the caller must not wait for the client's thread."""
         if self.is_stuck():
             raise _errors.Cancelled(_errors.ECLOSED, "the program is exiting", name)
-        if is_in(self.callbacks):
-            words = "cannot be called from a client callback: the client would wait for itself"
-            raise _errors.Error(_errors.EBUSY, words, name)
+        if in_callback(self.callbacks):
+            message = "cannot be called from a client callback: the client would wait for itself"
+            raise _errors.Error(_errors.EBUSY, message, name)
 
     def is_in_restart_guard(self) -> bool:
         """Whether a server that is connected does not vote yet, as it is new or was restarted.
@@ -266,7 +272,7 @@ class OpenClient:
         return may
 
     def leave_spared(self) -> None:
-        """Call this before the client is closed."""
+        """Give up the spared leases without releasing them. Call this before closing."""
         for mutex in list(self.spared):
             if mutex.client is self:
                 mutex.closing = True
@@ -276,7 +282,7 @@ class OpenClient:
     def close(self) -> int:
         if self.is_stuck():
             return 0
-        if is_in(self.callbacks):  # The thread of the client cannot wait for its own end.
+        if in_callback(self.callbacks):  # The client's thread cannot join itself.
             return 0 if self.handle is None else _errors.EBUSY
         self.leave_spared()
         with self.guard:
@@ -285,26 +291,26 @@ class OpenClient:
         if status == _errors.EBUSY:  # Called in a callback.
             self.handle = handle
         else:
-            take_back(self.callbacks)
+            unregister(self.callbacks)
         return status
 
     def __del__(
         self,
-        end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end),
+        end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end),
         close: _LastClose = _LastClose(),
     ) -> None:
-        others = end()
-        if others is None or self.is_stuck():  # The program ends.
+        cleanup = end()
+        if cleanup is None or self.is_stuck():  # The program is exiting.
             handle, self.handle = self.handle, None
             close(handle, self.callbacks)
         elif self.handle:
-            # A callback may refer to this object, and so bring it back: then it counts as closed.
+            # A callback may refer to this object and resurrect it. It then counts as closed.
             handle, self.handle = self.handle, None
-            keep(self.callbacks, self.lent)
-            others.dropped.append((handle, self.callbacks))
-            others.close_unused()
+            keep(self.callbacks, self.callback_functions)
+            cleanup.dropped.append((handle, self.callbacks))
+            cleanup.close_unused()
         else:  # It was closed, or never opened.
-            take_back(self.callbacks)
+            unregister(self.callbacks)
 
 
 class _Remains:
@@ -320,17 +326,17 @@ class _Remains:
 
     def detach(self, detach: Callable[..., Any] = lib.mutex_detach) -> None:
         address, self.handle.value = self.handle.value, None  # The Mutex shares the handle.
-        detach(address)  # The library keeps what is held.
+        detach(address)  # The library keeps a lease that is still held.
 
-    def __del__(self, end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end)) -> None:
+    def __del__(self, end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end)) -> None:
         self.detach()
-        others = end()
-        if others is not None:  # This mutex may have been all that kept its client open.
-            others.close_unused()
+        cleanup = end()
+        if cleanup is not None:  # This mutex may have been all that kept its client open.
+            cleanup.close_unused()
 
 
 class Mutex:
-    """A mutex of the library: it has one lease at a time, or waits for one."""
+    """Wraps a struct redlock_mutex, which holds or waits for one lease at a time."""
 
     __slots__ = (
         "client", "handle", "acquired", "ending", "closing", "expiry", "remains", "__weakref__",
@@ -339,12 +345,12 @@ class Mutex:
     def __init__(self, client: OpenClient, handle: ctypes.c_void_p, acquired: bool) -> None:
         self.client = client
         self.handle = handle
-        # Whether there is something to release. With a token of the program, that may be the lease
+        # Whether there is something to release. With a caller-supplied token, that may be the lease
         # of another process.
         self.acquired = acquired
-        self.ending: Any = None  # What waits for the end of this lease: see Ending.
-        self.closing = False  # Its lease is left because the client closes.
-        self.expiry: Optional[Expiry] = None  # If the lease belongs to a block.
+        self.ending: Any = None  # A weak reference to this lease's Ending (_awaited.py), or None.
+        self.closing = False  # Whether the lease was given up because the client is closing.
+        self.expiry: Optional[Expiry] = None  # Set if the lease belongs to a `with` block.
 
     def unwatch(self) -> None:
         """Call this before giving up the lease, which would otherwise be logged as lost."""
@@ -353,7 +359,7 @@ class Mutex:
             expiry.stop()
 
     def spare(self, on: bool = True) -> None:
-        """Whether the lease stays on the servers if the client is closed, or the program ends."""
+        """Set whether the lease stays on the servers if the client closes or the program exits."""
         (self.client.spared.add if on else self.client.spared.discard)(self)
 
     def leave(
@@ -361,20 +367,20 @@ class Mutex:
         cancel: Callable[..., int] = lib.mutex_cancel,
         leave: Callable[..., int] = lib.mutex_leave,
     ) -> None:
-        """End what is under way, and give up the lease without releasing it."""
+        """Cancel any pending operation, and give up the lease without releasing it."""
         if not self.client.is_stuck():
             self.unwatch()
             cancel(self.handle)
             leave(self.handle)
 
     def loss(self, status: int) -> int:
-        """Why the lease is lost, given the status of its watch. 0: the program has given it up."""
+        """Map a watch's status to the reason for the loss, or to 0 if the program gave it up."""
         if status != _errors.ECANCELED:
             return status
         return _errors.ECLOSED if self.closing else 0
 
     def abandon(self) -> None:
-        """End the wait, and release the lock in the background if it is held."""
+        """Cancel the wait, and release the lock in the background if it is held."""
         if self.client.is_stuck():
             return
         self.unwatch()
@@ -385,37 +391,37 @@ class Mutex:
     def __del__(
         self,
         detach: Callable[..., Any] = lib.mutex_detach,
-        end: Callable[[], Optional[_End]] = weakref.ref(_anchor.end),
-        is_late: Callable[[], bool] = sys.is_finalizing,
+        end: Callable[[], Optional[_AtExit]] = weakref.ref(_anchor.end),
+        is_finalizing: Callable[[], bool] = sys.is_finalizing,
     ) -> None:
-        others = end()
-        if others is not None and not is_late() and self.held:
+        cleanup = end()
+        if cleanup is not None and not is_finalizing() and self.held:
             self.remains = _Remains(self.handle, self.client.callbacks)
-            others.remains[id(self)] = self.remains
+            cleanup.remains[id(self)] = self.remains
             return
         detach(self.handle)
         self.handle.value = None  # A coroutine that is collected with it may still cancel it.
-        if others is not None and self.client.handle is None:
-            others.close_unused()  # In a cycle, its client may have been collected first.
+        if cleanup is not None and self.client.handle is None:
+            cleanup.close_unused()  # In a cycle, its client may have been collected first.
 
     @property
     def held(self) -> bool:
         return bool(lib.mutex_held(self.handle))
 
 
-_callers: weakref.WeakSet[OpenClient] = weakref.WeakSet()
+_clients_with_callbacks: weakref.WeakSet[OpenClient] = weakref.WeakSet()
 
 
 @atexit.register
-def _close_callers() -> None:
-    """Threads of the library cannot call Python any more when it has ended. However, daemon threads
-    still run now, so a client whose leases they may be using is left to _LastClose."""
+def _close_clients_with_callbacks() -> None:
+    """Close the clients that have callbacks, while their threads can still call Python. However,
+    daemon threads still run, so a client whose leases they may be using is left to _LastClose."""
 
     def drain(handle: ctypes.c_void_p) -> int:
         return int(lib.blocking_drain(handle, 0)) if _other_threads() else 0
 
     notice_fork()
-    for client in list(_callers):
+    for client in list(_clients_with_callbacks):
         client.leave_spared()
         if client.call(drain) != _errors.ETIMEDOUT:
             client.close()
@@ -430,11 +436,12 @@ def _close_callers() -> None:
 
 def _after_fork() -> None:
     for client in list(_end().clients):
-        client.is_parents = True
-        client.guard, client.begins = threading.RLock(), 0  # A thread that is not here may have it.
+        client.is_inherited = True
+        # A thread of the parent may have held the guard during the fork.
+        client.guard, client.active_calls = threading.RLock(), 0
     del _end().dropped[:]
     _end().spared.clear()
-    _end().comes = False
+    _end().is_hooked = False
 
 
 forget_after_fork(_after_fork)

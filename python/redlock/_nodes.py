@@ -1,4 +1,4 @@
-"""Which servers a client asks: those that its program names, or those of this machine."""
+"""Determines a client's servers, from the program's arguments or from this machine's settings."""
 
 from __future__ import annotations
 
@@ -48,11 +48,11 @@ def _form_for(value: object) -> str:
 
 
 def urls_of(what: str, nodes: Nodes) -> List[bytes]:
-    """None: those of this machine."""
+    """Return the URLs as a list. None gives an empty list, which selects the settings."""
 
     def wrong(got: str, value: object) -> Error:
-        words = f"{what}: expected a string or a list of strings, got {got}: {_form_for(value)}"
-        return Error(_errors.EINVAL, words)
+        message = f"{what}: expected a string or a list of strings, got {got}: {_form_for(value)}"
+        return Error(_errors.EINVAL, message)
 
     if nodes is None:
         return []
@@ -65,7 +65,7 @@ def urls_of(what: str, nodes: Nodes) -> List[bytes]:
         if not isinstance(url, (str, bytes, bytearray, memoryview)):
             raise wrong(f"{kind_of(url)} in {kind_of(nodes)}", url)
         urls.append(to_c_text(what, url))
-    if not urls:  # The program did not mean the servers of this machine.
+    if not urls:  # An empty list must not fall back to this machine's settings.
         raise Error(_errors.EINVAL, f"{what}: the list is empty")
     return urls
 
@@ -79,7 +79,7 @@ def _parse(text: bytes) -> List[bytes]:
 
 
 def _merged(options: lib.Options, defaults: lib.Options = _DEFAULTS) -> lib.Options:
-    """A copy that owns its texts. Options that have their default come from `defaults`."""
+    """Return a copy that owns its strings. Options left at their default come from `defaults`."""
     merged = lib.Options()
     for name, *_ in lib.Options._fields_:
         is_default = getattr(options, name) == getattr(_DEFAULTS, name)
@@ -131,13 +131,13 @@ class Setup(NamedTuple):
         return OpenClient(self.urls, self.options, callbacks)
 
     def with_nodes(self, urls: List[bytes]) -> Setup:
-        """What set_nodes() makes of it. No URLs: those of this machine."""
+        """Return the Setup after set_nodes(). Without URLs, this machine's settings are read."""
         return Setup(urls, self.options) if urls else self._with_nodes_of(_Settings())
 
     def _with_nodes_of(self, settings: _Settings) -> Setup:
         options = _merged(self.options)
-        # Like the library, take over a credentials file for each server, unless the present files
-        # are the program's own.
+        # Like the library, adopt per-server credentials files from the settings, unless the current
+        # files were chosen by the program.
         old = set((options.credentials_file or b"").splitlines())
         new = (settings.options.credentials_file or b"").splitlines()
         one_each = len(new) > 1 or b"\n" in (options.credentials_file or b"")
@@ -150,8 +150,9 @@ class Setup(NamedTuple):
         return b"\0".join([self.source, self.options.credentials_file or b"", *self.urls])
 
     def updated(self, packed: Optional[bytes]) -> Setup:
-        """For a child that is about to connect. The servers may have been replaced since the fork,
-        by set_nodes() in an ancestor, which has `packed` them, or in the settings file."""
+        """Return the Setup for a child that is about to connect. The servers may have changed since
+        the fork, in the settings file or through an ancestor's set_nodes(), whose result is
+        `packed`."""
         if packed is None:
             return self._reread()
         source, credentials_file, *urls = packed.split(b"\0")
@@ -171,12 +172,13 @@ class Setup(NamedTuple):
 
 
 def open_first(given: Setup, callbacks: Callbacks) -> Tuple[Setup, OpenClient]:
-    """Open the client that the program asks for. No URLs: by the settings of this machine."""
+    """Open a new client. Without URLs, it uses this machine's settings."""
     if given.urls:
         return given, given.open(callbacks)
     settings = _Settings()
     setup = Setup(settings.urls, _merged(given.options, settings.options), settings.source)
-    if given.options.ttl_ms == _DEFAULTS.ttl_ms:  # As in the library, also for the file's TTL.
+    # Like the library, limit the default or the file's TTL to max_ttl.
+    if given.options.ttl_ms == _DEFAULTS.ttl_ms:
         setup.options.ttl_ms = min(setup.options.ttl_ms, setup.options.max_ttl_ms) or 1
     if settings.is_pipe():
         return setup, setup.open(callbacks)

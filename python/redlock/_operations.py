@@ -1,8 +1,8 @@
-"""Operations that are under way, and how to learn that they are over.
+"""Pending operations, and how their results are collected.
 
-The library begins an operation and returns at once. The result is later collected from a set of
-completions, whose file is readable while results are there. So any number of waiting tasks need one
-file per event loop. A thread borrows a set while it waits, and leaves it to the next thread.
+The library starts an operation and returns immediately. The result arrives in a completion queue,
+whose file descriptor is readable while it contains results. An event loop therefore needs only one
+descriptor for any number of waiting tasks. A thread borrows a queue from a pool while it waits.
 """
 
 from __future__ import annotations
@@ -23,20 +23,20 @@ if TYPE_CHECKING:
 
 log = logging.getLogger("redlock")
 
-# Shorter waits are not logged. The restart guard is certain, so it is logged sooner: with a report
-# each second, within 2.5 s.
+# Shorter waits are not logged. A wait for the restart guard is no passing glitch, so it is logged
+# sooner: within 2.5 s, given one report per second.
 GUARD_QUIET_S, OTHER_QUIET_S = 1.5, 2.5
 
 _numbers = itertools.count(1)
 
 
 class Operation:
-    """An operation, under way or over. In end(), subclasses wake the thread or task that waits."""
+    """A pending or finished operation. Subclasses wake the waiting thread or task in end()."""
 
-    always_has_text = False  # Else only if it fails.
+    always_has_text = False  # If False, `text` is set only on failure.
 
     def __init__(self, lock: Optional[BaseLock] = None, mutex: Optional[Mutex] = None) -> None:
-        self.lock, self.mutex = lock, mutex  # If it acquires a lock.
+        self.lock, self.mutex = lock, mutex  # Set only for an acquire.
         self.over, self.status, self.text = False, 0, b""
         self.holder: Optional[lib.Holder] = None
         self.since = time.monotonic()
@@ -45,8 +45,8 @@ class Operation:
         self.over = True
 
     def report(self, may_log: bool = True) -> None:
-        """Call this once a second while the lock waits. It reports why: to on_waiting; or to the
-        log, if too few servers could vote for a few seconds."""
+        """Report why the lock is waiting; call this once a second. The reason goes to on_waiting,
+        or else to the log if too few servers have been able to vote for a few seconds."""
         lock, mutex = self.lock, self.mutex
         if lock is None or mutex is None:
             return
@@ -59,13 +59,13 @@ class Operation:
         why = lib.Why()
         if lib.mutex_why(mutex.handle, lib.by(why)) not in _REASONS:
             return
-        trouble = lock._refusal(why.status, why.text, is_final=False)
+        exc = lock._refusal(why.status, why.text, is_final=False)
         if on_waiting is not None:
-            call(on_waiting, lock, trouble)
+            call(on_waiting, lock, exc)
         elif why.status != _errors.EHELD:
             is_guard = mutex.client.is_in_restart_guard()
             if (is_guard or waited > OTHER_QUIET_S) and mutex.client.log_now(is_guard):
-                log.warning("%s; waiting for %.0f s", trouble, waited)
+                log.warning("%s; waiting for %.0f s", exc, waited)
 
 
 def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> None:
@@ -77,7 +77,7 @@ def call(callback: Callable[..., object], lock: BaseLock, *arguments: Any) -> No
 
 
 def log_warnings(lines: bytes) -> None:
-    """The library has worded them, and gives each only once."""
+    """Log the library's warnings. The library itself suppresses repetitions."""
     for line in lines.splitlines():
         log.warning("%s", line.decode(errors="backslashreplace"))
 
@@ -86,7 +86,7 @@ _REASONS = {_errors.EHELD, _errors.ENOQUORUM, _errors.EEXPIRED}
 
 
 class Completions:
-    """Where operations report that they are over."""
+    """A completion queue, and the pending operations whose results it will receive."""
 
     def __init__(self) -> None:
         self.handle = ctypes.c_void_p()
@@ -109,13 +109,13 @@ class Completions:
             lib.check(status, None, operation.lock.name if operation.lock else None)
 
     def take(self) -> None:
-        """End all operations that are over."""
+        """Collect all available results, and complete their operations."""
         over = self._next
         while lib.completions_take(self.handle, self._next_at, self._next_size):
             if over.warnings:  # They need not be about this operation.
                 log_warnings(over.warnings)
             operation = self.operations.pop(over.data, None)
-            if operation is not None and not operation.over:  # Else nothing waits for it any more.
+            if operation is not None and not operation.over:  # Otherwise it was abandoned.
                 operation.status = status = over.error.status
                 if status != 0 or operation.always_has_text:
                     operation.text = over.error.text
@@ -123,36 +123,36 @@ class Completions:
                     operation.holder = lib.Holder.from_buffer_copy(over.holder)
                 operation.end()
             if not self.operations:
-                return  # Nothing else can be over.
+                return  # There can be no further results.
 
 
 def report_all(operations: Dict[int, Operation]) -> bool:
-    """Once a second for all operations of an event loop. Returns whether any waits for a lock."""
+    """Call report() for an event loop's pending acquires. Returns whether there are any."""
     waiting: List[Operation] = [
         operation
         for operation in list(operations.values())
         if operation.mutex is not None and not operation.over
     ]
-    heard = set()
+    logged_clients = set()
     for operation in waiting:
         # Of the locks without on_waiting, one for each client may write to the log.
         client = operation.mutex and operation.mutex.client
-        speaks = operation.lock is not None and operation.lock._on_waiting is None
-        operation.report(may_log=speaks and client not in heard)
-        if speaks:
-            heard.add(client)
+        uses_log = operation.lock is not None and operation.lock._on_waiting is None
+        operation.report(may_log=uses_log and client not in logged_clients)
+        if uses_log:
+            logged_clients.add(client)
     return bool(waiting)
 
 
 class Host:
-    """How programs of one kind wait.
+    """Implements waiting for one concurrency model: threads, asyncio or Trio.
 
-    In the files that all kinds share, a method that waits is a coroutine. An event loop awaits it.
-    With threads the coroutine never yields, since run() blocks: so it ends in one step.
+    So that the models can share code, every method that waits is a coroutine. An event loop awaits
+    it. With threads, run() blocks, so the coroutine never yields and finishes in one step.
     """
 
     def me(self) -> object:
-        """The thread or task that calls, or the host itself. It can be referred to weakly."""
+        """Return the calling thread or task, or else the host. It supports weak references."""
         raise NotImplementedError
 
     async def run(
@@ -162,18 +162,17 @@ class Host:
         function: Callable[..., int],
         *arguments: Any,
     ) -> Operation:
-        """Begin an operation, and wait for its end. lock and mutex: if it acquires a lock."""
+        """Start an operation and wait for it. `lock` and `mutex` are set only for an acquire."""
         raise NotImplementedError
 
     def completions(self) -> Completions:
-        """Where operations report whose end() calls the program."""
+        """Return the queue for background operations, whose end() calls into the program."""
         raise NotImplementedError
 
     def start(self, work: Callable[[], object]) -> None:
-        """Run work that calls the program. With threads or greenlets, the program may block
-        there."""
+        """Run a function that calls into the program, which may block a thread or greenlet."""
         work()
 
     def event(self) -> Any:
-        """A new event of this kind of event loop."""
+        """Create an event object for this kind of event loop."""
         raise NotImplementedError

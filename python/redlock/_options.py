@@ -1,4 +1,4 @@
-"""What programs give as options, in the types and units of the library."""
+"""Validates the program's options, and converts them to the library's types and units."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class InvalidValue(Error, ValueError):
 
 
 def kind_of(value: object) -> str:
-    """What an error shows instead of a value, which could be a secret."""
+    """Describe a value's type for an error message, because the value could be a secret."""
     kind = type(value).__name__
     return "None" if value is None else f"{'an' if kind[:1] in 'aeioAEIO' else 'a'} {kind}"
 
@@ -36,25 +36,25 @@ def _is_bool(value: object) -> bool:
     return kind is bool or (kind.__module__ == "numpy" and kind.__name__ in ("bool", "bool_"))
 
 
-def _is_between(least: float, number: Any, most: float) -> bool:
-    """False counts as 0, as in wait=False. True does not say how much."""
+def _is_between(minimum: float, number: Any, maximum: float) -> bool:
+    """False counts as 0, as in wait=False. True is rejected, because it is not an amount."""
     if type(number) in (int, float):
-        return bool(least <= number <= most)
+        return bool(minimum <= number <= maximum)
     try:
-        return bool(least <= number <= most) and not (_is_bool(number) and number)
+        return bool(minimum <= number <= maximum) and not (_is_bool(number) and number)
     except (TypeError, ValueError, ArithmeticError):  # Also an array, or Decimal("NaN").
         return False
 
 
 def to_bytes(what: str, text: Name) -> bytes:
     if isinstance(text, (bytes, bytearray, memoryview)):
-        return bytes(text)  # Of a number, this would make so many zeros.
+        return bytes(text)  # The type matters: bytes(n) would turn a number into n zero bytes.
     if not isinstance(text, str):
         raise Error(_errors.EINVAL, f"{what}: expected a string or bytes, got {kind_of(text)}")
     try:
         return text.encode()
     except UnicodeEncodeError:
-        pass  # It contains the text, so it must not become the context of our error.
+        pass  # The exception contains the text, so it must not become the context of our error.
     raise InvalidValue(_errors.EINVAL, f"{what}: the string is not valid Unicode")
 
 
@@ -91,7 +91,7 @@ def option_flag(name: str, value: object, default: bool = False) -> bool:
 
 
 def to_c_text(what: str, text: Name) -> bytes:
-    """For the library, which would cut the text at a NUL."""
+    """Encode a C string. A NUL is rejected, because the library would truncate the text there."""
     encoded = to_bytes(what, text)
     if b"\0" in encoded:
         raise Error(_errors.EINVAL, f"{what}: contains a NUL character")
@@ -99,7 +99,7 @@ def to_c_text(what: str, text: Name) -> bytes:
 
 
 def _to_path(name: str, path: object) -> bytes:
-    """A file is read again at a later log-in, or in a forked child: perhaps after chdir()."""
+    """Return an absolute path, because a later login or a child may read it after chdir()."""
     if not isinstance(path, (str, bytes, os.PathLike)):
         raise Error(_errors.EINVAL, f"{name}: expected a path, got {kind_of(path)}")
     encoded = to_c_text(name, os.fsencode(path))
@@ -135,7 +135,7 @@ def set_word(options: object, name: str, word: Optional[str], words: Sequence[st
 
 
 def set_text(options: object, name: str, text: Optional[Name]) -> None:
-    if text is not None:  # The same on all machines, whatever their locale.
+    if text is not None:  # Always UTF-8, so that it is the same on all machines.
         setattr(options, name, to_c_text(name, text))
 
 
@@ -159,7 +159,7 @@ def set_paths(options: object, name: str, paths: Any) -> None:
 
 
 def check_callbacks(name: Optional[str] = None, **callbacks: object) -> None:
-    """`name` is that of the lock. The keywords are the names of the options."""
+    """Raise unless each keyword argument is None or a plain function. `name` names the lock."""
     for option, callback in callbacks.items():
         if callback is None:
             continue

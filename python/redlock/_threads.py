@@ -1,4 +1,4 @@
-"""How threads wait; and greenlets, where gevent or eventlet has made greenlets of the threads."""
+"""Waiting in threads, and in greenlets if gevent or eventlet has monkey-patched threading."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-READERS_MAX = 32  # Each has an open file. There can be more if they are all in use.
+READERS_MAX = 32  # Each reader uses a file descriptor. Only idle readers are evicted.
 
 
-# Looked up at each call, since gevent and eventlet put their own functions there.
+# Look up select's functions on each call, because gevent and eventlet replace them.
 def _is_readable(fd: int, seconds: float) -> bool:
-    if not hasattr(select, "poll"):  # eventlet takes it away.
+    if not hasattr(select, "poll"):  # eventlet removes it.
         return bool(select.select([fd], [], [], seconds)[0])
     poll = select.poll()
     poll.register(fd, select.POLLIN)
@@ -39,7 +39,7 @@ def _is_green() -> bool:
 
 
 def _calls_back(operation: Operation) -> bool:
-    """Once a second, on the thread or greenlet that waits."""
+    """Whether the waiting thread or greenlet must call on_waiting once a second."""
     return operation.lock is not None and operation.lock._on_waiting is not None
 
 
@@ -56,7 +56,7 @@ class _Waiting(Operation):
 
 
 class _Reader(Completions):
-    """A thread of its own collects the results, as long as any operation is under way."""
+    """A queue whose results a dedicated thread collects while any operation is pending."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -80,7 +80,7 @@ class _Reader(Completions):
             return self.runs
 
     def run(self) -> None:
-        pause = 1 if _is_green() else 3600  # Threads report by themselves.
+        pause = 1 if _is_green() else 3600  # Real threads call report() themselves.
         report_s = time.monotonic() + pause
         while self.has_work():
             _is_readable(self.fd, max(0, report_s - time.monotonic()))
@@ -101,12 +101,12 @@ class _Polled(Completions):
 
 
 class Threads(Host):
-    """A thread borrows completions while it waits, and leaves them to the next thread. There can be
-    more greenlets than files, so one greenlet reads for all others of its thread."""
+    """A thread borrows a completion queue from a pool while it waits. Greenlets can outnumber the
+    available file descriptors, so one greenlet collects results for all others in its thread."""
 
     def __init__(self) -> None:
         self.unused: List[_Polled] = []
-        self.readers: Dict[int, _Reader] = {}  # For each thread of the system: mostly one.
+        self.readers: Dict[int, _Reader] = {}  # Keyed by native thread ID. Usually one entry.
         forget_after_fork(self.unused.clear)
         forget_after_fork(self.readers.clear)
 
@@ -130,7 +130,7 @@ class Threads(Host):
         try:
             completions.begin(operation, function, *arguments)
             while not operation.over:
-                # Now and then Python looks whether there is an exception for this thread.
+                # The timeout also lets Python deliver asynchronous exceptions to this thread.
                 if not completions.poll.poll(1000):
                     operation.report()
                 completions.take()
@@ -144,7 +144,7 @@ class Threads(Host):
     ) -> Operation:
         try:
             self.completions().begin(operation, function, *arguments)
-            # The reader reports for all others.
+            # The reader calls report() for the locks without on_waiting.
             while not operation.ended.wait(1 if _calls_back(operation) else None):
                 operation.report()
         finally:
@@ -160,7 +160,7 @@ class Threads(Host):
     def completions(self) -> Completions:
         thread = getattr(threading, "get_native_id", int)() if _is_green() else 0
         if thread not in self.readers:
-            if len(self.readers) >= READERS_MAX:  # Most of these threads may have ended.
+            if len(self.readers) >= READERS_MAX:  # Most of their threads may have exited.
                 for other, reader in list(self.readers.items()):
                     if not reader.runs:
                         self.readers.pop(other, None)
@@ -172,7 +172,7 @@ threads = Threads()
 
 
 def now(steps: Coroutine[Any, Any, Result]) -> Result:
-    """Run a coroutine that never yields, and so ends in one step."""
+    """Run a coroutine that never yields, and return its result."""
     try:
         steps.send(None)
     except StopIteration as end:

@@ -15,18 +15,19 @@ if TYPE_CHECKING:
     from ._mutex import Mutex
     from ._views import View
 
-FEW = 4  # So many uses can be examined at each acquire().
+FEW = 4  # Up to this many uses are cheap enough to examine in every acquire().
 
 
 class Use:
-    """One acquire() or `with` block, from the start of its wait until its release or its end."""
+    """One acquire() or `with` block, from the start of its wait until its release or exit."""
 
-    callers: Sequence[Who] = ()  # The one that waits, then those for which it does so.
+    callers: Sequence[Who] = ()  # The waiting caller, followed by those on whose behalf it waits.
     mutex: Optional[Mutex] = None  # Only while there is a lease to release.
     left = over = has_rivals = waits = False
-    may_warn = False  # It waits without a limit, and has not been told of a deadlock.
-    marks: FrozenSet[object] = frozenset()  # Of the views through which it was acquired.
-    is_viewed = False  # A helper thread may be about to use its mutex, so no later lease gets that.
+    may_warn = False  # Whether it waits indefinitely, and no deadlock warning was logged yet.
+    marks: FrozenSet[object] = frozenset()  # The marks of the views through which it was acquired.
+    # If set, a helper thread may be about to use its mutex, which must therefore not be reused.
+    is_viewed = False
 
     def __init__(self, in_block: bool = False, block: Optional[Block] = None) -> None:
         self.in_block = in_block
@@ -44,22 +45,23 @@ class Use:
         return self.in_block and self.block is not None and self.block() is not None
 
     def is_orphan(self) -> bool:
-        """Whether its callers have ended, so that only others can release it."""
+        """Whether all its callers have finished, so that only others can release it."""
         return not self.is_bound() and all(has_ended(who()) for who in self.callers)
 
 
 class Uses:
     def __init__(self) -> None:
-        self.open: Dict[Use, None] = {}  # Granted, and not over. The lease may have expired.
+        self.open: Dict[Use, None] = {}  # Granted and not yet finished. The lease may have expired.
         self.busy: Dict[Mutex, Use] = {}  # Waits, adoptions and releases that are under way.
         self.latest: weakref.WeakKeyDictionary[Any, Use] = weakref.WeakKeyDictionary()
-        self.contended = False  # Until then, all callers mean the only lease.
-        self.has_marks = False  # Until then, each view means the lease of its block.
+        self.contended = False  # While False, every caller refers to the only lease.
+        self.has_marks = False  # While False, each view refers to the lease of its block.
         self._newest: Optional[Use] = None
         self._limit = FEW
 
     def own(self, callers: Sequence[Who]) -> Optional[Use]:
-        """A caller that has competed with others never means their lease, even after its own."""
+        """Return the caller's own use, or None. A use that had rivals is returned even after it has
+        finished, so that its caller never sees a rival's lease."""
         for who in callers:
             use = self._latest_of(who)
             if use is not None and (use.has_rivals or not use.over):
@@ -83,7 +85,7 @@ class Uses:
 
     def _latest_of(self, who: Who) -> Optional[Use]:
         one = who()
-        if isinstance(one, Worker):  # A job without a lease continues the oldest of its thread.
+        if isinstance(one, Worker):  # A job without a lease inherits its thread's oldest one.
             uses = [use for use in list(self.open) if use.callers[0] is who]
             if uses:
                 return self.of_job(who) if self.of_job(who) in uses else uses[0]
@@ -93,7 +95,7 @@ class Uses:
         return self.latest.get(job_of(who()))
 
     def begin(self, use: Use, callers: Sequence[Who], mutex: Mutex) -> Use:
-        """Returns the use that gets the lease: a block that acquires again continues with it."""
+        """Return the use that gets the lease. A block that acquires again keeps its old use."""
         for who in callers:
             old = self._latest_of(who)
             if old is None or old not in self.open or old.held or who not in old.callers:
@@ -106,7 +108,7 @@ class Uses:
                 self.end(old)
         if self.open:
             self._forget_orphans()
-        # In this order, so that of two threads that come at once, each learns of the other.
+        # Register before checking, so that two concurrent threads notice each other.
         self.busy[mutex] = self._newest = use
         if len(self.busy) > 1 or self.open:
             use.has_rivals = self.contended = True
@@ -127,7 +129,7 @@ class Uses:
                 self.latest[one] = use
 
     def end(self, use: Use) -> None:
-        """The use has no lease any more. That of a block stays open until the block ends."""
+        """Record that the use has no lease. A block's use stays open until the block exits."""
         use.mutex, use.waits = None, False
         if not (use.in_block and use in self.open):
             use.has_rivals |= not use.over and self._newest is not use
@@ -135,12 +137,12 @@ class Uses:
             self.open.pop(use, None)
 
     def _forget_orphans(self) -> None:
-        """Leases may expire without a release. While others compete, one of those is kept, so that
-        a late release() remains ambiguous."""
+        """Forget orphaned uses whose leases have expired without a release. While other callers
+        compete, keep one of them, so that a late release() remains ambiguous."""
         if len(self.open) <= FEW or len(self.open) > self._limit:
             uses = list(self.open)
             kept = 1 if self.busy or any(use.held for use in uses) else 0
-            # Without a Block, the program has called __enter__() itself, and __exit__() is to come.
+            # Without a Block, the program called __enter__() directly and will call __exit__().
             uses = [use for use in uses if not use.held and (use.block or not use.in_block)]
             for use in [use for use in uses if use.is_orphan()][kept:]:
                 use.in_block = False

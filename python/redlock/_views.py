@@ -1,6 +1,6 @@
 """What `with lock as view` binds: a second object for the same lock, tied to the block's lease.
 
-Nothing but the object that it was given can tell which block a helper thread works for. A view has
+Only the object that a helper thread was given can identify the block that it works for. A view has
 the class of its lock and the very same __dict__, so subclasses work without knowing about views.
 """
 

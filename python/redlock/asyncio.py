@@ -74,7 +74,7 @@ class Loops(Host):
 
     def me(self) -> object:
         try:
-            return asyncio.current_task() or self  # In a callback.
+            return asyncio.current_task() or self  # There is no task in a plain callback.
         except RuntimeError:  # Outside of a loop.
             return self
 
@@ -110,13 +110,13 @@ class Loops(Host):
 
 
 class _Limit:
-    """Cancels its task when the lease is over, and then raises Lost, as asyncio.timeout() does."""
+    """Like asyncio.timeout(), but cancels its task when the lease is lost, and raises Lost."""
 
     def __init__(self, lock: AwaitedLock, mutex: Mutex) -> None:
         self.lock, self.mutex, self.loss = lock, mutex, 0
         self.ending = lock._ending(mutex)
         self.task: Any = asyncio.current_task()
-        # Python 3.11 counts the calls of cancel(): there may be others.
+        # Since Python 3.11, tasks count the calls of cancel(), which reveals those of other code.
         self.counts = hasattr(self.task, "uncancel")
         self.before = self.task.cancelling() if self.counts else 0
 
@@ -160,7 +160,7 @@ class Lock(AwaitedLock):
                 work.close()
             raise await self._why_not_held(mutex)
         limit = _Limit(self, mutex)
-        with limit, limit.ending.told_to(limit.stop):
+        with limit, limit.ending.notifying(limit.stop):
             return await work
 
 
@@ -178,7 +178,7 @@ class Client(AwaitedClient[Lock]):
         # Closing waits a moment for servers that do not answer, so it runs in a thread.
         try:
             closing = redlock.start(self._close)
-        except RuntimeError:  # There can be no more threads.
+        except RuntimeError:  # No thread can be started.
             self._close()
         else:
             await asyncio.shield(asyncio.wrap_future(closing))

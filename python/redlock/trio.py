@@ -66,7 +66,7 @@ class Runs(Host):
         return operation
 
     def completions(self) -> Completions:
-        """The completions of this trio.run(), with two tasks that end with it."""
+        """Return the queue of this trio.run(), which two system tasks serve until it returns."""
         completions: Optional[Completions] = self.known.get(None)
         if completions is None:
             completions = Completions()
@@ -114,7 +114,7 @@ class Lock(AwaitedLock):
         ending, loss = self._ending(mutex), mutex.loss
         scope = trio.CancelScope()
         try:
-            with scope, ending.told_to(lambda status: scope.cancel() if loss(status) else None):
+            with scope, ending.notifying(lambda status: scope.cancel() if loss(status) else None):
                 result = await work(*arguments)
                 if not scope.cancel_called:
                     return result
