@@ -14,7 +14,7 @@ func inBubble() bool {
 	return at == at.Round(0)
 }
 
-// bubbles is what an engine needs for callers in bubbles.
+// bubbles is the engine's state for serving callers in bubbles.
 type bubbles struct {
 	native   bool             // The engine runs in a bubble itself.
 	channels chan chan *Error // Created by the engine, for such callers.
@@ -25,7 +25,7 @@ func newBubbles() bubbles { return bubbles{inBubble(), make(chan chan *Error)} }
 // foreign reports whether the caller is in a bubble and the engine is not.
 func (e *engine) foreign() bool { return !e.bubbles.native && inBubble() }
 
-// newChannel returns a channel with room for one reply, which both the engine and the caller may use.
+// newChannel returns a channel that buffers one reply, and that both the engine and the caller may use.
 func (e *engine) newChannel() chan *Error { return e.channelFor(e.foreign()) }
 
 // channelFor is newChannel for a caller that knows whether it is foreign. Finding that out reads the clock.
@@ -53,7 +53,7 @@ func (e *engine) fetchChannel() chan *Error {
 	}
 }
 
-// nap blocks a foreign caller for a real duration. It returns false if the engine has ended.
+// nap blocks a foreign caller for a real duration. It returns false if the engine has stopped.
 func (e *engine) nap(length time.Duration) bool {
 	over := e.fetchChannel()
 	e.do(func() { time.AfterFunc(length, func() { close(over) }) })
@@ -78,7 +78,7 @@ const (
 	fakeStepMax         = time.Hour
 )
 
-// await returns when a reply is ready, done is closed, or the engine has ended.
+// await returns when a reply is ready, done is closed, or the engine has stopped.
 func (p *poller) await(e *engine, done <-chan struct{}, ready func() bool) {
 	for ; !ready(); p.naps++ {
 		select {
@@ -99,7 +99,7 @@ func (p *poller) await(e *engine, done <-chan struct{}, ready func() bool) {
 	}
 }
 
-// sleepUnless returns false if done was closed before the time was over.
+// sleepUnless sleeps for length. It returns false if done is closed first.
 func sleepUnless(done <-chan struct{}, length time.Duration) bool {
 	timer := time.NewTimer(length)
 	defer timer.Stop()

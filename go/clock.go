@@ -6,27 +6,28 @@ import (
 	"time"
 )
 
-// The clock of Go stands still while the machine is suspended, and leases do not. Then the wall clock runs ahead of it, as
-// that one also does if it is set: only then is the system asked, since that takes longer.
+// clock tracks how long the machine has been suspended, because Go's monotonic clock stops during that time but leases
+// do not. Asking the operating system is slow, so it is done only when the wall clock has jumped relative to the
+// monotonic clock, which means that the machine was suspended or the wall clock was set.
 type clock struct {
-	guard sync.Mutex   // For changes only: the engine must not wait for a goroutine that was preempted while it read the clock.
-	ahead atomic.Int64 // Of the wall clock, when last looked at.
+	guard sync.Mutex   // Only writers lock it, so that the engine never waits for a reader that was preempted.
+	ahead atomic.Int64 // The wall clock's offset from the monotonic clock at the last adjustment.
 	slept atomic.Int64
 }
 
 const (
 	aheadMax = time.Millisecond
-	origin   = time.Hour // So that no moment is 0.
+	origin   = time.Hour // Added to all times, so that 0 can mean "not set".
 )
 
 var (
 	started = time.Now()
 	process clock
-	// Tests have machines that sleep.
+	// Tests replace this to simulate a suspension.
 	suspension = suspended
 )
 
-// now goes on while the machine is suspended, and cannot be set.
+// now returns a monotonic time that includes suspensions.
 func now() time.Duration {
 	at := time.Now()
 	awake := at.Sub(started)

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// suspended grows by as much as the machine was suspended: if the wall clock is set, the system corrects the moment of its
-// start, too.
+// suspended returns a value that grows by the length of each suspension. Setting the wall clock does not affect it,
+// because the system then adjusts the boot time too.
 func suspended() time.Duration {
 	text, err := syscall.Sysctl("kern.boottime")
-	boot := append([]byte(text), make([]byte, 16)...) // Without the zeros at its end.
+	boot := append([]byte(text), make([]byte, 16)...) // Pad the result, because Sysctl strips a trailing zero byte.
 	if err != nil {
 		return 0
 	}

@@ -17,7 +17,7 @@ func read(clock uintptr) time.Duration {
 	return time.Duration(at.Nano())
 }
 
-// suspended is how long the machine has been suspended since it was started.
+// suspended returns how long the machine has been suspended since it booted.
 func suspended() time.Duration {
 	return read(clockBoottime) - read(clockMonotonic)
 }

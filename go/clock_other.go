@@ -4,8 +4,8 @@ package redlock
 
 import "time"
 
-// suspended cannot be told here: a wall clock that was set forward counts as well, so a lease may seem to end too early, and
-// never too late.
+// suspended cannot distinguish a suspension from a wall clock that was set forward on these systems, and counts both. A
+// lease may therefore seem to expire early, but never late.
 func suspended() time.Duration {
 	at := time.Now()
 	return time.Duration(at.UnixNano()) - at.Sub(started)

@@ -2,5 +2,5 @@ package redlock
 
 import "time"
 
-// suspended: the clock of Windows goes on by itself.
+// suspended returns 0, because the monotonic clock of Windows already includes suspensions.
 func suspended() time.Duration { return 0 }

@@ -53,7 +53,7 @@ func (ctx *leaseContext) watch() {
 	}
 }
 
-// poll is watch for a bubble, whose clock has to advance while the lock is held: see bubble.go.
+// poll replaces watch in a bubble, whose clock has to advance while the lock is held. See bubble.go.
 func (ctx *leaseContext) poll() {
 	for sleepUnless(ctx.Done(), time.Second) {
 		if ctx.alarm.reason() != nil {
@@ -62,7 +62,7 @@ func (ctx *leaseContext) poll() {
 	}
 }
 
-// endPolled ends the contexts that poll, after a release. Otherwise their goroutines could outlive the bubble.
+// endPolled cancels the polling contexts after a release. Otherwise their goroutines could outlive the bubble.
 func (lock *Lock) endPolled() {
 	var polled []*leaseContext
 	lock.guard.Lock()
@@ -77,8 +77,8 @@ func (lock *Lock) endPolled() {
 	}
 }
 
-// stop ends the context with the reason of its alarm. If the engine has not noticed the end of the lease yet, it rings the alarm, so
-// that Do knows why the work has stopped.
+// stop cancels the context with the reason of its alarm. If the engine has not noticed the expiry yet, stop rings the
+// alarm itself, so that Do knows why the work has stopped.
 func (ctx *leaseContext) stop() {
 	if lock := ctx.lock; ctx.alarm.reason() == nil {
 		why := lock.loss()
@@ -89,7 +89,7 @@ func (ctx *leaseContext) stop() {
 	ctx.end(ctx.alarm.reason())
 }
 
-// Err looks at the clock: if all processors were busy until the lease was over, nothing has been able to say so yet.
+// Err also checks the clock, because the engine may not have run since the lease expired if all processors were busy.
 func (ctx *leaseContext) Err() error {
 	if ctx.Context.Err() == nil && (ctx.alarm.reason() != nil || !ctx.lock.Held()) {
 		ctx.stop()
@@ -99,14 +99,14 @@ func (ctx *leaseContext) Err() error {
 
 // ---- Alarms ----
 
-// alarm rings once, when the lease is at risk or over.
+// alarm rings once, when the lease is at risk, lost or released.
 type alarm struct {
 	rung   chan *Error // Closed when it rings.
 	why    error       // Set before it rings.
 	polled []*leaseContext
 }
 
-// ring is called with the lock's mutex.
+// ring triggers the alarm, unless it has already rung. The caller holds lock.guard.
 func (a *alarm) ring(why error) {
 	if a.why == nil {
 		a.why = why
@@ -114,7 +114,7 @@ func (a *alarm) ring(why error) {
 	}
 }
 
-// ring ends the contexts of the lease, including future ones. It is called with the lock's mutex.
+// ring cancels the contexts of the lease, including future ones. The caller holds lock.guard.
 func (lock *Lock) ring(why error) {
 	if lock.rung == nil {
 		lock.rung = why
@@ -124,7 +124,7 @@ func (lock *Lock) ring(why error) {
 	}
 }
 
-// reason is nil if it has not rung.
+// reason returns why the alarm has rung, or nil if it has not.
 func (a *alarm) reason() error {
 	select {
 	case <-a.rung:
@@ -134,13 +134,14 @@ func (a *alarm) reason() error {
 	}
 }
 
-// The end of a lease is known to a millisecond, and a renewal puts it off by far more.
+// An expiry time that has moved by more than this was renewed. Rounding moves it by only a millisecond.
 const renewedMin = 5 * time.Millisecond
 
-// currentAlarm is a new one if the lease was at risk, and has been renewed since then.
+// currentAlarm returns the alarm for a new context. It replaces the alarm if the lease was at risk and has since been
+// renewed.
 func (lock *Lock) currentAlarm() *alarm {
-	if errors.Is(lock.trouble(), ErrAtRisk) {
-		lock.engine.ask(func() { lock.engine.look(lock) })
+	if errors.Is(lock.cancelCause(), ErrAtRisk) {
+		lock.engine.ask(func() { lock.engine.refresh(lock) })
 	}
 	rung := lock.engine.newChannel()
 	lock.guard.Lock()
@@ -157,14 +158,14 @@ func (lock *Lock) currentAlarm() *alarm {
 	return lock.alarm
 }
 
-// trouble is why the contexts of the lease have ended; nil: they go on.
-func (lock *Lock) trouble() error {
+// cancelCause returns why the contexts of the lease were canceled, or nil if they were not.
+func (lock *Lock) cancelCause() error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	return lock.rung
 }
 
-// hasEnded is true if the program has released or left the lock.
+// hasEnded reports whether the program has released or left the lock.
 func (lock *Lock) hasEnded() bool {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()

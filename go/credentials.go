@@ -7,21 +7,21 @@ import (
 	"sync"
 )
 
-// secret has the user and password for one server. The function of the program is asked at each
-// connection; an answer that comes too late for one serves the next.
+// secret caches the user and password for one server. Options.Credentials is called for each connection, and a result
+// that arrives too late for one connection is used for the next.
 type secret struct {
 	server string
-	life   context.Context // Of the engine.
+	life   context.Context // Canceled when the engine stops.
 	ask    func(ctx context.Context, server string) (user, password string, err error)
 
-	guard  sync.Mutex
-	flight chan struct{} // Closed when the answer is there; nil: nothing was asked.
-	text   string
-	fault  string // Why there is no text.
-	used   bool
+	guard   sync.Mutex
+	pending chan struct{} // Closed when the pending call of ask returns; nil if there is none.
+	text    string
+	fault   string // The error message if the last call failed.
+	used    bool
 }
 
-// secretFor returns nil if there is no such function.
+// secretFor returns the secret for a server, or nil if Options.Credentials is not set.
 func (e *engine) secretFor(server string) *secret {
 	if e.options.Credentials == nil {
 		return nil
@@ -32,28 +32,28 @@ func (e *engine) secretFor(server string) *secret {
 	return e.secrets[server]
 }
 
-// fetch waits for the answer, or for the end of the context.
+// fetch requests credentials unless unused ones are cached, and waits until they arrive or ctx is done.
 func (s *secret) fetch(ctx context.Context) {
 	if s == nil {
 		return
 	}
 	s.guard.Lock()
-	if s.flight == nil && s.used {
-		s.flight = make(chan struct{})
+	if s.pending == nil && s.used {
+		s.pending = make(chan struct{})
 		go s.answer()
 	}
-	flight := s.flight
+	pending := s.pending
 	s.guard.Unlock()
-	if flight == nil {
+	if pending == nil {
 		return
 	}
 	select {
-	case <-flight:
+	case <-pending:
 	case <-ctx.Done():
 	}
 }
 
-// answer shows only the type of an error or a panic, because its text may contain a secret.
+// answer calls Options.Credentials. It records only the type of an error or a panic, whose text may contain a secret.
 func (s *secret) answer() {
 	text, fault := "", "Options.Credentials exited its goroutine without returning"
 	defer func() {
@@ -63,8 +63,8 @@ func (s *secret) answer() {
 		s.guard.Lock()
 		defer s.guard.Unlock()
 		s.text, s.fault, s.used = text, fault, false
-		close(s.flight)
-		s.flight = nil
+		close(s.pending)
+		s.pending = nil
 	}()
 	switch user, password, err := s.ask(s.life, s.server); {
 	case err != nil:
@@ -76,7 +76,7 @@ func (s *secret) answer() {
 	}
 }
 
-// Xcredentials returns the length of user and password, or -1 and why there are none.
+// Xcredentials writes the user and password and returns their length, or writes an error message and returns -1.
 func (e *engine) Xcredentials(server, at, size int32) int32 {
 	s := e.secretFor(e.text(server))
 	s.guard.Lock()

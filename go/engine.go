@@ -11,8 +11,8 @@ import (
 	"redlock/internal/core"
 )
 
-// engine is the library in a machine of its own: lib/wasm/host.h describes both sides of the border. One goroutine owns
-// it. All others hand functions to that goroutine, and wait for what it reports.
+// engine runs one client in its own instance of the translated C library, whose imports and exports lib/wasm/host.h
+// describes. One goroutine owns the instance. All others submit tasks to that goroutine and wait for the results.
 //
 //	Lock(), Unlock() --> do() --> run() --> the library --> sockets
 //	Lock(), Unlock() <-- report() <-------- the library <-- sockets
@@ -22,23 +22,23 @@ import (
 type engine struct {
 	guard   sync.Mutex
 	tasks   []task
-	arrived []*socket // Something has happened there.
-	closed  *Error    // Why there are no new tasks any more.
+	arrived []*socket // Sockets with new input or a new state.
+	closed  *Error    // Why the engine has stopped accepting tasks, or nil.
 	wake    chan struct{}
 	ended   chan struct{}
-	lines   chan string // For Trace; nil: there is none.
-	changes chan *Error // The last one, for OnQuorum; nil: there is none.
+	lines   chan string // Lines for Options.Trace, or nil if that is not set.
+	changes chan *Error // The latest state for Options.OnQuorum, or nil if that is not set.
 
 	warnings *warnings
 	bubbles  bubbles
 	closing  atomic.Bool  // Close was called.
 	waking   atomic.Int32 // Goroutines that have been sent a result, and have not run since.
 
-	// What follows belongs to run().
+	// Only the engine's goroutine uses the remaining fields.
 	module   *core.Module
 	options  *Options
 	settings struct{ client, lock []setting }
-	numbers  struct{ wait, renew, fence int32 } // Of these options in the library.
+	numbers  struct{ wait, renew, fence int32 } // The library's indexes for these options.
 	leases   map[uint32]*Lock
 	last     uint32
 	asked    map[uint32]*question
@@ -46,7 +46,7 @@ type engine struct {
 	releases []*Lock // Taken from the tasks, and not started yet.
 	events   []event
 	reported []event  // Swapped with events.
-	answers  []Answer // Of the servers, for the next event.
+	answers  []Answer // The servers' answers, collected for the next event.
 	lists    []ServerList
 	hosted
 	scheduling
@@ -54,9 +54,9 @@ type engine struct {
 }
 
 const (
-	linesMax   = 16384       // That Trace has not got yet.
-	sleepMax   = time.Second // Timers stand still while the machine is suspended, and leases do not.
-	pageSize   = 65536       // The memory of the machine grows by multiples of this.
+	linesMax   = 16384       // The maximum number of lines queued for Trace.
+	sleepMax   = time.Second // Timers stop while the machine is suspended, but leases do not.
+	pageSize   = 65536       // The library's memory grows by multiples of this.
 	doubledMax = 1 << 29     // Twice as much still fits into a 32-bit process.
 )
 
@@ -95,13 +95,13 @@ func open(urls []string, options *Options) (*engine, error) {
 		go e.trace()
 	}
 	if e.changes != nil {
-		go e.tellQuorum()
+		go e.notifyQuorum()
 	}
 	go e.run()
 	return e, nil
 }
 
-// make makes the machine, and the client in it. The library may accept the options with a warning.
+// make instantiates the library and creates its client. The library may accept the options with a warning.
 func (e *engine) make(urls []string) (warning string, why *Error) {
 	e.module = core.New(e, e)
 	e.module.X__wasm_call_ctors()
@@ -120,7 +120,7 @@ func (e *engine) make(urls []string) (warning string, why *Error) {
 	return e.optionMessage(e.module.Xwarning(), "TLS", "TLSCAFile", "TLSCertFile"), nil
 }
 
-// withURLs passes the URLs to the library. None means the servers of the machine.
+// withURLs passes the URLs to the library. An empty list selects the servers in this machine's settings.
 func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int32 {
 	list := int32(0)
 	if len(urls) > 0 {
@@ -132,7 +132,7 @@ func (e *engine) withURLs(urls []string, use func(list, count int32) int32) int3
 
 func (e *engine) call() { nudge(e.wake) }
 
-// nudge wakes the goroutine that waits, or will wait, on a channel with room for one.
+// nudge wakes the goroutine that waits, or will wait, on a channel with a capacity of 1.
 func nudge(waiter chan<- struct{}) {
 	select {
 	case waiter <- struct{}{}:
@@ -146,7 +146,7 @@ func (e *engine) close() {
 	e.warnings.await()
 }
 
-// ---- The owner ----
+// ---- The engine's goroutine ----
 
 func (e *engine) run() {
 	defer e.end()
@@ -159,13 +159,13 @@ func (e *engine) run() {
 			e.readAll()
 		}
 		e.serveAll()
-		e.carryOut()
+		e.runTasks()
 		due = moment(e.module.Xturn())
 		e.report()
 	}
 }
 
-// moment of the clock in the machine, which has milliseconds; -1: never.
+// moment converts one of the library's deadlines from milliseconds. It returns -1 if there is no deadline.
 func moment(ms float64) time.Duration {
 	if ms < 0 {
 		return -1
@@ -173,7 +173,7 @@ func moment(ms float64) time.Duration {
 	return time.Duration(ms * float64(time.Millisecond))
 }
 
-// sleep waits for something to do. It may end too early.
+// sleep waits until there is work or the time due is reached. It may return early.
 func (e *engine) sleep(due time.Duration) {
 	at := now()
 	if len(e.leases) > 0 && (due < 0 || due > at+sleepMax) {
@@ -192,11 +192,11 @@ func (e *engine) sleep(due time.Duration) {
 	e.gather()
 }
 
-// end comes after close(), or after a fault in the library. Either way nothing is held any more, and no goroutine waits.
+// end cleans up after close() or a panic in the library. Afterward, no lock is held and no goroutine is left waiting.
 func (e *engine) end() {
 	why := errorOf(ErrClosed)
 	if fault := recover(); fault != nil {
-		why.Words = faultWords(fault)
+		why.Words = panicMessage(fault)
 	}
 	e.stopTimers()
 	close(e.warnings.lines)
@@ -212,13 +212,13 @@ func (e *engine) end() {
 	e.closed = why
 	e.guard.Unlock()
 	for _, lock := range e.leases {
-		lock.breakOff(why)
+		lock.abort(why)
 	}
 	e.failTasks(why)
 	close(e.ended)
 }
 
-// ---- The memory of the machine ----
+// ---- The library's memory ----
 
 func (e *engine) memory() []byte { return *e.module.Slice() }
 
@@ -230,7 +230,7 @@ func (e *engine) reserve() {
 	}
 }
 
-// text ends with a NUL. 0: it is empty.
+// text returns the NUL-terminated string at an address, or "" for a null pointer.
 func (e *engine) text(at int32) string {
 	if at == 0 {
 		return ""
@@ -239,7 +239,7 @@ func (e *engine) text(at int32) string {
 	return string(all[:bytes.IndexByte(all, 0)])
 }
 
-// copy puts a text there, with a NUL behind it, that the caller releases.
+// copy allocates a NUL-terminated copy of text, which the caller must free with release.
 func (e *engine) copy(text string) int32 {
 	at := e.module.Xalloc(int32(len(text) + 1))
 	if at == 0 {
@@ -256,7 +256,7 @@ func (e *engine) release(blocks ...int32) {
 	}
 }
 
-// put writes as much of a text as there is room for, and a NUL. It returns the length.
+// put writes text with a terminating NUL, truncated to fit into size bytes. It returns the length written.
 func (e *engine) put(text string, at, size int32) int32 {
 	if size <= 0 {
 		return 0
@@ -267,7 +267,7 @@ func (e *engine) put(text string, at, size int32) int32 {
 	return int32(n)
 }
 
-// refusal is why the library has refused the last thing that it was asked for.
+// refusal returns the error of the last library call that failed.
 func (e *engine) refusal() *Error {
 	return &Error{Words: e.optionMessage(e.module.XerrorText(), "TLS"), cause: Status(e.module.XerrorStatus())}
 }

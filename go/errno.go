@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// errnos has the errors that the library tells apart, with their numbers in Winsock and WASI.
+// errnos lists the errors that the library distinguishes, with their numbers in Winsock and WASI.
 var errnos = []struct {
 	err     error
 	winsock syscall.Errno

@@ -84,12 +84,12 @@ type Error struct {
 	Answers []Answer     // Each server's answer, if any server was asked.
 	Lists   []ServerList // The vote count for each list of servers.
 	cause   error
-	details string // The end of Words, after the words for the status: what the servers answered.
-	also    error  // A second error that this one matches...
-	ours    bool   // ...except for context.Canceled, since the lease has cancelled the work, and not the program.
+	details string // The suffix of Words that lists the servers' answers.
+	also    error  // A second error that this one matches.
+	byLease bool   // The lease canceled the work, not the program, so context.Canceled in also must not match.
 }
 
-// errorOf has no more to say than the status.
+// errorOf returns an Error whose message is just the description of the status.
 func errorOf(status Status) *Error { return &Error{Words: status.Error(), cause: status} }
 
 // Error returns the error message.
@@ -99,7 +99,7 @@ func (err *Error) Error() string { return err.Words }
 func (err *Error) Unwrap() error { return err.cause }
 
 // badArgument is the error for a wrong argument.
-func badArgument(words string) *Error { return &Error{Words: words, cause: ErrInvalid} }
+func badArgument(message string) *Error { return &Error{Words: message, cause: ErrInvalid} }
 
 func noContext() *Error {
 	return badArgument("ctx: expected a context, such as context.Background(), not nil")
@@ -111,7 +111,7 @@ func (err *Error) Is(target error) bool {
 	if err.cause == ErrClosed && target == ErrInvalid {
 		return true
 	}
-	return err.also != nil && !(err.ours && target == context.Canceled) && errors.Is(err.also, target)
+	return err.also != nil && !(err.byLease && target == context.Canceled) && errors.Is(err.also, target)
 }
 
 // As lets errors.As find the second reason of an error that has two.

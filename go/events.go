@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What the library is asked for, and what it reports: as in lib/wasm/api.h.
+// The library's operations and events. They match the enums in lib/wasm/api.h.
 const (
 	opAcquire int32 = iota
 	opExtend
@@ -19,7 +19,7 @@ const (
 	atRisk
 	lost
 	waiting
-	// Of the client.
+	// The remaining events concern the client, not a lock.
 	allClosed
 	quorum
 	drained
@@ -27,16 +27,16 @@ const (
 	warning
 )
 
-// event is what the library reports, while it works. It is passed on when the library is done.
+// event is a notification from the library. It is queued, and delivered after the library has returned.
 type event struct {
-	number  uint32 // Of a lease, or of a question.
+	number  uint32 // The ID of a lease or a question.
 	kind    int32
 	why     *Error
 	holder  *Holder
-	isReply bool // To a question.
+	isReply bool // Whether it answers a question.
 }
 
-func (is *event) isGrant() bool { return is.kind == acquired && is.why == nil && !is.isReply }
+func (ev *event) isGrant() bool { return ev.kind == acquired && ev.why == nil && !ev.isReply }
 
 func (e *engine) Xanswer(server, vote int32, remaining float64, problem int32) {
 	left := time.Duration(0)
@@ -55,31 +55,31 @@ func (e *engine) Xnotify(number, kind, status, why, details int32) {
 		e.warnings.log(e.text(why))
 		return
 	}
-	is := event{number: uint32(number), kind: kind, isReply: kind == drained || kind == changed}
+	ev := event{number: uint32(number), kind: kind, isReply: kind == drained || kind == changed}
 	if why != 0 {
-		is.why = &Error{Words: e.message(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
+		ev.why = &Error{Words: e.message(why), Answers: e.answers, Lists: e.lists, cause: Status(status)}
 		if details != 0 {
-			is.why.details = e.message(details)
+			ev.why.details = e.message(details)
 		}
 		e.answers, e.lists = nil, nil
 	}
-	if lock := e.leases[is.number]; kind == lost && lock != nil {
-		lock.finish(lock.failure(is.why)) // Before any goroutine can see that it is not held, and ask why.
+	if lock := e.leases[ev.number]; kind == lost && lock != nil {
+		lock.finish(lock.failure(ev.why)) // Record the reason before any goroutine can see that the lock is not held.
 	}
-	e.events = append(e.events, is)
+	e.events = append(e.events, ev)
 }
 
 func (e *engine) Xpeeked(question, status, why, held int32, remaining float64, readers int32) {
-	is := event{number: uint32(question), isReply: true}
+	ev := event{number: uint32(question), isReply: true}
 	if status != 0 {
-		is.why = &Error{Words: e.message(why), cause: Status(status)}
+		ev.why = &Error{Words: e.message(why), cause: Status(status)}
 	} else if held != 0 {
-		is.holder = &Holder{Shared: readers != 0, Remaining: -1}
+		ev.holder = &Holder{Shared: readers != 0, Remaining: -1}
 		if remaining >= 0 {
-			is.holder.Remaining = time.Duration(remaining) * time.Millisecond
+			ev.holder.Remaining = time.Duration(remaining) * time.Millisecond
 		}
 	}
-	e.events = append(e.events, is)
+	e.events = append(e.events, ev)
 }
 
 func (e *engine) Xtrace(line int32) {
@@ -89,15 +89,15 @@ func (e *engine) Xtrace(line int32) {
 	}
 }
 
-// trace has a goroutine of its own: the program may take its time, and call the client.
+// trace runs in its own goroutine, because Options.Trace may block or call the client.
 func (e *engine) trace() {
 	for line := range e.lines {
 		e.options.Trace(printable(line))
 	}
 }
 
-// tellQuorum has a goroutine of its own, too.
-func (e *engine) tellQuorum() {
+// notifyQuorum runs in its own goroutine, because Options.OnQuorum may block or call the client.
+func (e *engine) notifyQuorum() {
 	for why := range e.changes {
 		if why == nil {
 			e.options.OnQuorum(nil)
@@ -107,7 +107,7 @@ func (e *engine) tellQuorum() {
 	}
 }
 
-// putLatest replaces an event that was not received in time. The channel has room for one.
+// putLatest sends to a channel with a capacity of 1, replacing any value that has not been received yet.
 func putLatest(to chan *Error, why *Error) {
 	select {
 	case <-to:
@@ -116,38 +116,38 @@ func putLatest(to chan *Error, why *Error) {
 	to <- why
 }
 
-// report passes on what has happened. What that leads to is done in the next turn.
+// report delivers the queued events. Any work that they cause is done in the next turn.
 func (e *engine) report() {
 	events := e.events
 	e.events, e.reported = e.reported[:0], events
-	// New holders are woken first, because their leases are running. No other event of a lock comes before that one.
-	for _, is := range events {
-		if is.isGrant() && e.leases[is.number] != nil {
-			e.leases[is.number].hear(acquired, nil)
+	// Wake new holders first, because their leases are running. No other event of a lock precedes its grant.
+	for _, ev := range events {
+		if ev.isGrant() && e.leases[ev.number] != nil {
+			e.leases[ev.number].handle(acquired, nil)
 		}
 	}
-	for i, is := range events {
+	for i, ev := range events {
 		events[i] = event{}
-		if is.isGrant() {
+		if ev.isGrant() {
 			continue
 		}
-		lock := e.leases[is.number]
+		lock := e.leases[ev.number]
 		switch {
-		case is.isReply:
-			e.asked[is.number].answer(is)
-			delete(e.asked, is.number)
-		case is.kind == allClosed:
+		case ev.isReply:
+			e.asked[ev.number].answer(ev)
+			delete(e.asked, ev.number)
+		case ev.kind == allClosed:
 			e.over = true
-		case is.kind == quorum:
-			putLatest(e.changes, is.why)
+		case ev.kind == quorum:
+			putLatest(e.changes, ev.why)
 		case lock != nil:
-			lock.hear(is.kind, is.why)
+			lock.handle(ev.kind, ev.why)
 		}
 	}
 }
 
-// faultWords are for a fault in the library, which ends that client, and nothing else.
-func faultWords(fault interface{}) string {
+// panicMessage describes a panic in the library, which shuts down only the affected client.
+func panicMessage(fault interface{}) string {
 	return fmt.Sprint("a fault in the library has ended the client: ", fault)
 }
 

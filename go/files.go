@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// Files and the environment, by as many functions of WASI as the library needs: it reads the settings of the machine, and
-// passwords.
+// The subset of WASI with which the library reads the environment, the settings file and credentials files.
 
 const (
 	badFile    = 8
@@ -23,7 +22,7 @@ const (
 	folder  = 3
 	regular = 4
 
-	root      = 3 // The one folder that is open from the start.
+	root      = 3 // The descriptor of the only preopened directory, "/".
 	firstFile = 16
 )
 
@@ -58,7 +57,7 @@ func restored(path string) string {
 func environment() []string {
 	var found []string
 	if os.Getuid() != os.Geteuid() || os.Getgid() != os.Getegid() {
-		return nil // With the rights of another user, a program must ignore the environment of its caller.
+		return nil // A setuid or setgid program must ignore the environment of its caller.
 	}
 	for _, each := range os.Environ() {
 		if !strings.HasPrefix(each, "REDLOCK_") {
@@ -80,7 +79,7 @@ func (e *engine) put64(at int32, value uint64) {
 	binary.LittleEndian.PutUint64(e.memory()[uint32(at):], value)
 }
 
-func (e *engine) Xenviron_sizes_get(count, size int32) int32 { // The library begins with this.
+func (e *engine) Xenviron_sizes_get(count, size int32) int32 { // The library calls this before Xenviron_get.
 	e.environment = environment()
 	e.put32(count, len(e.environment))
 	e.put32(size, len(strings.Join(e.environment, "")))
@@ -146,7 +145,7 @@ func (e *engine) Xfd_read(fd, list, count, got int32) int32 {
 			break
 		}
 		if err != nil {
-			if about, _ := e.files[fd].Stat(); about != nil && about.IsDir() {
+			if info, _ := e.files[fd].Stat(); info != nil && info.IsDir() {
 				return isFolder
 			}
 			return errorNumber(err)
@@ -161,21 +160,21 @@ func (e *engine) kind(fd int32) (fs.FileInfo, byte) {
 	if fd == root {
 		return nil, folder
 	}
-	about, err := e.files[fd].Stat()
+	info, err := e.files[fd].Stat()
 	switch {
 	case err != nil:
 		return nil, 0
-	case about.IsDir():
-		return about, folder
-	case about.Mode().IsRegular():
-		return about, regular
+	case info.IsDir():
+		return info, folder
+	case info.Mode().IsRegular():
+		return info, regular
 	}
-	return about, 0
+	return info, 0
 }
 
 func (e *engine) Xfd_filestat_get(fd, at int32) int32 {
-	about, kind := e.kind(fd)
-	if about == nil {
+	info, kind := e.kind(fd)
+	if info == nil {
 		return badFile
 	}
 	to := e.memory()[uint32(at):][:64]
@@ -183,15 +182,15 @@ func (e *engine) Xfd_filestat_get(fd, at int32) int32 {
 		to[i] = 0
 	}
 	to[16] = kind
-	e.put64(at+32, uint64(about.Size()))
-	e.put64(at+48, uint64(about.ModTime().UnixNano()))
+	e.put64(at+32, uint64(info.Size()))
+	e.put64(at+48, uint64(info.ModTime().UnixNano()))
 	return 0
 }
 
 func (e *engine) Xfd_fdstat_get(fd, at int32) int32 {
 	_, kind := e.kind(fd)
 	e.put64(at, uint64(kind))
-	e.put64(at+8, 1<<64-1) // All rights.
+	e.put64(at+8, 1<<64-1) // fs_rights_base: all operations are allowed.
 	e.put64(at+16, 0)
 	return 0
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// What the library asks the system for: sockets are in sockets.go, files in files.go.
+// The system services that the library imports, apart from sockets (sockets.go) and files (files.go).
 
 func (e *engine) Xclock() float64 { return float64(now()) / float64(time.Millisecond) }
 func (e *engine) Xwall() float64  { return float64(time.Now().UnixNano()) / float64(time.Millisecond) }
@@ -23,7 +23,7 @@ func (e *engine) Xrandom(at, size int32) int32 {
 
 func (e *engine) Xname(which, at, size int32) {
 	name, _ := os.Executable()
-	name = filepath.ToSlash(name) // The library looks for the last part.
+	name = filepath.ToSlash(name) // The library uses the part after the last slash.
 	if which == 0 {
 		name, _ = os.Hostname()
 	}

@@ -4,18 +4,18 @@ import (
 	"time"
 )
 
-// What the engine does with the leases of the library.
+// The engine's operations on the library's leases.
 
 func (e *engine) begin(lock *Lock, at time.Duration) {
 	if why := e.lease(lock); why != nil {
-		lock.hear(lock.first, why)
+		lock.handle(lock.first, why)
 		return
 	}
 	lock.since = at
 	e.start(lock, lock.first)
 }
 
-// lease makes the lock in the library. It asks no server.
+// lease creates the lock in the library, without contacting any server.
 func (e *engine) lease(lock *Lock) *Error {
 	if given := lock.given; given == nil {
 		e.module.Xbegin()
@@ -89,30 +89,30 @@ func (e *engine) copyNames(all []string) (lens, names int32) {
 }
 
 func (e *engine) start(lock *Lock, operation int32) {
-	if lock.lease == 0 { // It ended meanwhile, and was reported.
+	if lock.lease == 0 { // The lease was dropped while this task was queued.
 		lock.answer(operation, lock.loss())
 		return
 	}
 	if e.module.Xstart(lock.lease, operation) != 0 {
-		lock.hear(operation, e.refusal())
+		lock.handle(operation, e.refusal())
 	}
 }
 
-// closeClient ends all leases, and then the engine.
+// closeClient releases all leases and closes the client, after which the engine stops.
 func (e *engine) closeClient() {
 	for _, lock := range e.leases {
-		lock.finish(lock.failure(errorOf(ErrClosed))) // Before a server, and then another client, can learn of the release.
+		lock.finish(lock.failure(errorOf(ErrClosed))) // Do this before the release lets another client acquire the lock.
 	}
 	e.module.Xclose()
 }
 
 func (e *engine) giveUp(lock *Lock) {
-	if lock.lease != 0 && !lock.begun { // Or it would end what the program has asked for since.
+	if lock.lease != 0 && !lock.begun { // After the grant, this would cancel a later operation instead.
 		e.module.Xcancel(lock.lease)
 	}
 }
 
-// expire ends a wait whose time is over.
+// expire times out a wait whose deadline has passed.
 func (e *engine) expire(lock *Lock) {
 	if lock.lease != 0 && !lock.begun {
 		e.module.Xexpire(lock.lease)
@@ -126,20 +126,20 @@ func (e *engine) leave(lock *Lock) error {
 	if e.module.Xleave(lock.lease) != 0 {
 		return lock.failure(e.refusal())
 	}
-	lock.finish(nil) // Before hear finds it not held, which other goroutines would take for an expiry.
-	lock.hear(released, nil)
+	lock.finish(nil) // Do this first, or other goroutines could see a lock that is not held and assume that it expired.
+	lock.handle(released, nil)
 	return nil
 }
 
-// look asks the library what it knows of the lease.
-func (e *engine) look(lock *Lock) {
+// refresh updates the lock's expiry time, fencing token and permit from the library.
+func (e *engine) refresh(lock *Lock) {
 	if lock.lease == 0 {
 		return
 	}
-	at := now() // Before it asks: the process may pause at any moment.
+	at := now() // Read the clock first, so that a pause of the process cannot lengthen the lease.
 	left := e.module.Xvalidity(lock.lease)
 	if left == 0 {
-		e.module.Xending(lock.lease) // If it was lost, Xnotify learns of it now.
+		e.module.Xending(lock.lease) // If the lease was lost, this calls Xnotify.
 	}
 	lock.guard.Lock()
 	defer lock.guard.Unlock()

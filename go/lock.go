@@ -12,39 +12,39 @@ import (
 type Lock struct {
 	engine     *engine
 	names      []string
-	name       [1]string     // Room for the usual list of names.
-	token      *string       // The program's own, or nil. As a pointer, it is not printed.
-	limit      time.Duration // Of the wait, counted from since; 0: one attempt.
+	name       [1]string     // Backs names in the usual case of a single name.
+	token      *string       // The caller-supplied token, or nil. It is a pointer so that fmt does not print it.
+	limit      time.Duration // The maximum wait, counted from the field since. 0 means a single attempt.
 	onWaiting  func(why error)
-	reasons    chan *Error // Why it still waits: the last one, for onWaiting.
-	first      int32       // The operation that begins it: to acquire; or to extend, the lease of another process.
+	reasons    chan *Error // The latest reason for the wait, for onWaiting.
+	first      int32       // The first operation: opAcquire, or opExtend to adopt another process's lease.
 	renew      bool
 	fenced     bool
 	unlessHeld bool
 	sleeper    sleeper
 
-	// Of the engine.
+	// These fields belong to the engine's goroutine once the lock has been submitted.
 	begun  bool
-	given  *Options // Until the library has them; nil: the defaults.
+	given  *Options // The options until they are passed to the library, or nil for the defaults.
 	number uint32
 	lease  int32
-	since  time.Duration // When its wait began; 0: unknown.
+	since  time.Duration // When the wait began, or 0 if that is unknown.
 
 	guard  sync.Mutex
 	waits  [released + 1]chan *Error
-	spare  chan *Error   // An empty one for the next of them, or nil.
-	until  time.Duration // So long the lease is known to last, by the clock of now(); 0: it is not held.
-	over   *Error        // Nothing can be done with it any more; errReleased if the program has released or left it.
+	spare  chan *Error   // An empty channel to reuse in waits, or nil.
+	until  time.Duration // The last known expiry time on the clock of now(), or 0 if the lock is not held.
+	over   *Error        // Why the lock can no longer be used; errReleased if the program has released or left it.
 	fence  uint64
 	permit int
 	alarm  *alarm        // Created for the first context.
-	rung   error         // Why the contexts of the lease have ended; nil: they go on.
-	risked time.Duration // How long the lease was known to last when it was at risk.
+	rung   error         // Why the contexts of the lease were canceled, or nil.
+	risked time.Duration // The value of until when the lease was last at risk.
 }
 
 const noLimit = -1
 
-// errReleased gets the name of a lock only if the program is to see it: see named.
+// errReleased is shared by all locks. The method named adds the lock's name before the program sees it.
 var errReleased = &Error{Words: "already released", cause: ErrExpired}
 
 // errOverdue is for a lease that has expired by the clock before the library has had a chance to report that.
@@ -77,7 +77,7 @@ func (lock *Lock) String() string { return "lock " + quoted(strings.Join(lock.na
 // GoString returns the same as String, for the %#v verb.
 func (lock *Lock) GoString() string { return lock.String() }
 
-// failure names the lock.
+// failure returns a copy of why whose message starts with the name of the lock.
 func (lock *Lock) failure(why *Error) *Error {
 	return &Error{Words: lock.String() + ": " + why.Words, Answers: why.Answers, Lists: why.Lists, cause: why.cause, details: why.details}
 }
@@ -96,10 +96,10 @@ func (lock *Lock) named(over *Error) *Error {
 
 // ---- In goroutines of the program ----
 
-// The library counts its limit in whole milliseconds, from when it begins.
+// limitStep allows for the library's timeout being slightly later: it starts later, and counts whole milliseconds.
 const limitStep = 2 * time.Millisecond
 
-// begin waits until the lock is held, or the context or Options.Wait ends.
+// begin waits until the lock is held, the context is done or Options.Wait has passed.
 func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 	if ctx == nil {
 		return nil, lock.failure(noContext())
@@ -117,10 +117,10 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 		return nil, lock.failure(&Error{Words: err.Error(), cause: err})
 	}
 	foreign := lock.engine.foreign()
-	told := lock.engine.channelFor(foreign)
-	lock.waits[lock.first] = told
+	result := lock.engine.channelFor(foreign)
+	lock.waits[lock.first] = result
 	lock.engine.submit(task{lock: lock, operation: opBegin})
-	why := lock.wait(ctx, told, foreign)
+	why := lock.wait(ctx, result, foreign)
 	if why == nil && lock.left(false, foreign) == 0 { // OnWaiting took longer than the lease, or this process was paused.
 		why = lock.loss()
 		lock.engine.do(func() { lock.engine.drop(lock) })
@@ -132,19 +132,19 @@ func (lock *Lock) begin(ctx context.Context) (*Lock, error) {
 		return nil, lock.ofContext(ctx, why)
 	}
 	lock.guard.Lock()
-	lock.spare = told
+	lock.spare = result
 	lock.guard.Unlock()
 	return lock, nil
 }
 
-// takeDeadline makes the deadline of the context the limit of the wait. It returns an error if the context has ended.
+// takeDeadline limits the wait to the context's deadline. It returns an error if the context is already done.
 func (lock *Lock) takeDeadline(ctx context.Context) error {
 	deadline, limited := ctx.Deadline()
 	if err := ctx.Err(); err != nil || !limited {
 		return err
 	}
 	if lock.limit = time.Until(deadline); lock.limit <= 0 {
-		return context.DeadlineExceeded // Err says so when a timer has fired, which may be late.
+		return context.DeadlineExceeded // ctx.Err reports this only once its timer has fired, which may be late.
 	}
 	if !inBubble() {
 		lock.since = now()
@@ -152,7 +152,8 @@ func (lock *Lock) takeDeadline(ctx context.Context) error {
 	return nil
 }
 
-// confirm tells the library that the program gets the lock that it asked to adopt. Until then, the library leaves its keys alone.
+// confirm notifies the library that the program has received an adopted lock. Until then, the library does not delete
+// its keys.
 func (lock *Lock) confirm() *Error {
 	inTime := false
 	lock.engine.ask(func() {
@@ -166,7 +167,7 @@ func (lock *Lock) confirm() *Error {
 	return nil
 }
 
-// loss is why nothing is held any more.
+// loss returns why the lock is no longer held.
 func (lock *Lock) loss() *Error {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
@@ -179,47 +180,48 @@ func (lock *Lock) loss() *Error {
 	return lock.failure(errOverdue)
 }
 
-// wait returns how the operation has ended.
-func (lock *Lock) wait(ctx context.Context, told <-chan *Error, foreign bool) *Error {
+// wait returns the result of the first operation. Meanwhile, it calls OnWaiting and watches the context.
+func (lock *Lock) wait(ctx context.Context, result <-chan *Error, foreign bool) *Error {
 	var poll poller
 	for {
 		if foreign {
-			poll.await(lock.engine, ctx.Done(), func() bool { return len(told)+len(lock.reasons) > 0 })
+			poll.await(lock.engine, ctx.Done(), func() bool { return len(result)+len(lock.reasons) > 0 })
 		}
 		done := ctx.Done()
 		lock.sleeper.fallAsleep()
 		select {
 		case why := <-lock.reasons:
 			lock.sleeper.rise(lock.engine)
-			lock.sayWhy(why)
-		case why := <-told:
+			lock.callOnWaiting(why)
+		case why := <-result:
 			lock.sleeper.rise(lock.engine)
 			return why
 		case <-done:
 			lock.sleeper.rise(lock.engine)
 			lock.stopWaiting(ctx.Err())
-			return lock.await(told)
+			return lock.await(result)
 		}
 	}
 }
 
-// stopWaiting asks the engine to end the wait, because the context has ended.
+// stopWaiting asks the engine to stop the wait, because the context is done.
 func (lock *Lock) stopWaiting(why error) {
 	e := lock.engine
 	if lock.limit == noLimit || why != context.DeadlineExceeded {
 		e.do(func() { e.giveUp(lock) })
 		return
 	}
-	// The library has the same limit, and says best why the wait was in vain. If it still waits after its next turn, some servers have
-	// not answered.
+	// The library has the same deadline and gives the best explanation, so let it time out first. If it is still
+	// waiting after its next turn, some servers have not answered.
 	if !inBubble() {
 		time.Sleep(limitStep)
 	}
 	e.do(func() { e.do(func() { e.expire(lock) }) })
 }
 
-// sayWhy is called where the program waits. If the function ends that goroutine, as by a panic, nothing waits any more.
-func (lock *Lock) sayWhy(why error) {
+// callOnWaiting runs OnWaiting in the waiting goroutine. If the callback panics or exits the goroutine, the lock is
+// dropped.
+func (lock *Lock) callOnWaiting(why error) {
 	returned := false
 	defer func() {
 		if !returned {
@@ -230,15 +232,16 @@ func (lock *Lock) sayWhy(why error) {
 	returned = true
 }
 
-// await returns the result of an operation. There always is one, even if the engine ends: see submit.
-func (lock *Lock) await(told <-chan *Error) *Error {
+// await returns the result of an operation. submit guarantees a result even if the engine stops.
+func (lock *Lock) await(result <-chan *Error) *Error {
 	lock.sleeper.fallAsleep()
-	why := <-told
+	why := <-result
 	lock.sleeper.rise(lock.engine)
 	return why
 }
 
-// ofContext has the error of the context where that has ended the wait.
+// ofContext translates the library's timeout or cancellation into the context's error, and returns other errors
+// unchanged.
 func (lock *Lock) ofContext(ctx context.Context, why *Error) *Error {
 	ended, held := &Error{Words: why.Words, Answers: why.Answers, Lists: why.Lists, cause: context.DeadlineExceeded}, true
 	switch why.cause {
@@ -249,7 +252,8 @@ func (lock *Lock) ofContext(ctx context.Context, why *Error) *Error {
 	default:
 		return why
 	}
-	// With UnlessHeld, ErrHeld promises that another client has won the lock and does the job. The wait would have ended with it.
+	// With UnlessHeld, ErrHeld promises that another client has won the lock and does the job. If that had been
+	// confirmed, the wait would not have timed out.
 	if held && !lock.unlessHeld {
 		ended.also = ErrHeld
 	}
@@ -265,15 +269,15 @@ func anyHeld(answers []Answer) bool {
 	return false
 }
 
-// claim returns the channel for the result of an operation, or why that cannot begin. A release ends the lease here and now, before any
-// other client can learn of it.
+// claim returns the channel for the result of an operation, or the reason why it cannot start. For a release, it marks
+// the lock as not held immediately, before any other client can acquire it.
 func (lock *Lock) claim(operation int32) (chan *Error, *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	told := lock.spare
-	if lock.spare = nil; told == nil && lock.over == nil {
-		lock.guard.Unlock() // The engine may be needed, and may need the mutex.
-		told = lock.engine.newChannel()
+	result := lock.spare
+	if lock.spare = nil; result == nil && lock.over == nil {
+		lock.guard.Unlock() // newChannel may wait for the engine, which may need the mutex.
+		result = lock.engine.newChannel()
 		lock.guard.Lock()
 	}
 	switch {
@@ -284,21 +288,21 @@ func (lock *Lock) claim(operation int32) (chan *Error, *Error) {
 	case lock.waits[operation] != nil:
 		return nil, lock.failure(errorOf(ErrBusy))
 	}
-	lock.waits[operation] = told
+	lock.waits[operation] = result
 	if operation == opRelease {
 		lock.end(nil)
 	}
-	return told, nil
+	return result, nil
 }
 
-// act has the engine begin an operation, and waits for its end.
+// act submits an operation to the engine, and waits for its result.
 func (lock *Lock) act(operation int32) error {
-	told, why := lock.claim(operation)
+	result, why := lock.claim(operation)
 	if why != nil {
 		return why
 	}
 	lock.engine.submit(task{lock: lock, operation: operation})
-	switch why := lock.await(told); {
+	switch why := lock.await(result); {
 	case why == nil:
 		return nil
 	case why.cause == errCanceled: // Another goroutine has released it meanwhile.
@@ -340,7 +344,7 @@ func (lock *Lock) Held() bool { return lock.left(false, lock.engine.foreign()) >
 // Validity returns the time until the lease expires unless it is renewed, or 0 if the lock is not held.
 func (lock *Lock) Validity() time.Duration { return lock.left(lock.renew, lock.engine.foreign()) }
 
-// left asks the engine if it has to: a lease that is renewed may last longer than is known here.
+// left returns the remaining validity. It asks the engine if necessary, because a renewal makes the cached value stale.
 func (lock *Lock) left(exactly, foreign bool) time.Duration {
 	lock.guard.Lock()
 	until := lock.until
@@ -352,7 +356,7 @@ func (lock *Lock) left(exactly, foreign bool) time.Duration {
 		return lock.leftByEngine()
 	}
 	if exactly || lock.renew && until <= now() {
-		lock.engine.ask(func() { lock.engine.look(lock) })
+		lock.engine.ask(func() { lock.engine.refresh(lock) })
 		lock.guard.Lock()
 		until = lock.until
 		lock.guard.Unlock()
@@ -363,16 +367,16 @@ func (lock *Lock) left(exactly, foreign bool) time.Duration {
 	return 0
 }
 
-// leftByEngine is for a caller without a real clock.
+// leftByEngine replaces left for a caller in a bubble, which has no real clock.
 func (lock *Lock) leftByEngine() time.Duration {
 	var left time.Duration
-	look := func() {
-		lock.engine.look(lock)
+	refresh := func() {
+		lock.engine.refresh(lock)
 		lock.guard.Lock()
 		defer lock.guard.Unlock()
 		left = lock.until - now()
 	}
-	if !lock.engine.ask(look) || left < 0 {
+	if !lock.engine.ask(refresh) || left < 0 {
 		return 0
 	}
 	return left
@@ -412,7 +416,7 @@ func (lock *Lock) Token() string {
 	switch {
 	case !lock.Held():
 		return ""
-	case lock.token != nil: // It may contain a NUL, at which the library's text ends.
+	case lock.token != nil: // It may contain a NUL, which would truncate the library's string.
 		return *lock.token
 	}
 	return token
@@ -420,8 +424,8 @@ func (lock *Lock) Token() string {
 
 // ---- In the goroutine of the engine ----
 
-// hear handles the events that the library reports.
-func (lock *Lock) hear(kind int32, why *Error) {
+// handle processes the events that the library reports.
+func (lock *Lock) handle(kind int32, why *Error) {
 	if why != nil {
 		why = lock.failure(why)
 	}
@@ -429,12 +433,12 @@ func (lock *Lock) hear(kind int32, why *Error) {
 		if lock.onWaiting != nil {
 			putLatest(lock.reasons, why)
 		} else {
-			lock.engine.warnings.hear(why, now()-lock.since)
+			lock.engine.warnings.handle(why, now()-lock.since)
 		}
 		return
 	}
 	if kind != released {
-		lock.engine.look(lock)
+		lock.engine.refresh(lock)
 	}
 	switch {
 	case why != nil && !lock.begun:
@@ -465,14 +469,14 @@ func (lock *Lock) answer(kind int32, why *Error) {
 	}
 }
 
-// finish: nothing is held any more. Without a reason, the program has released it.
+// finish marks the lock as no longer held. why is nil if the program has released or left it.
 func (lock *Lock) finish(why *Error) {
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
 	lock.end(why)
 }
 
-// end is finish for a caller that has the mutex.
+// end is like finish, for a caller that holds lock.guard.
 func (lock *Lock) end(why *Error) {
 	lock.until = 0
 	if why != nil {
@@ -486,15 +490,15 @@ func (lock *Lock) end(why *Error) {
 	}
 }
 
-// breakOff: the engine has ended.
-func (lock *Lock) breakOff(why *Error) {
+// abort fails the lock and its pending operations after the engine has stopped.
+func (lock *Lock) abort(why *Error) {
 	why = lock.failure(why)
 	lock.finish(why)
 	lock.guard.Lock()
 	defer lock.guard.Unlock()
-	for kind, told := range lock.waits {
-		if told != nil {
-			told <- why
+	for kind, result := range lock.waits {
+		if result != nil {
+			result <- why
 			lock.waits[kind] = nil
 		}
 	}

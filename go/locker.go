@@ -13,7 +13,7 @@ type Locker struct {
 	client   *Client
 	resource string
 	options  *Options
-	local    sync.Mutex // Excludes the other goroutines even if the lease has ended too early.
+	local    sync.Mutex // Excludes the other goroutines even if the lease has been lost.
 	lock     *Lock
 }
 

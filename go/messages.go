@@ -28,7 +28,7 @@ func printable(text string) string {
 	}
 }
 
-// quoted shows a name that the program has given.
+// quoted quotes a caller-supplied name for a message, and truncates it if it is long.
 func quoted(name string) string {
 	if len(name) > 100 {
 		name = name[:100] + "..."
@@ -44,7 +44,8 @@ func fieldFor(name string) string {
 	return name
 }
 
-// renamed translates the names that cannot be ordinary words. A name that is part of a path or in quotes stays as it is.
+// renamed replaces the C names of options with those of Go, if they cannot be mistaken for ordinary words. A name that
+// is part of a path or in quotes stays as it is.
 func renamed(text string) string {
 	if !strings.Contains(text, "_") && !strings.Contains(text, "max-ttl") {
 		return text
@@ -71,10 +72,10 @@ func renamed(text string) string {
 	return strings.Join(words, " ")
 }
 
-// message returns a text of the library that is meant for the program.
+// message reads one of the library's messages, and adapts it for a Go program.
 func (e *engine) message(at int32) string { return printable(renamed(e.text(at))) }
 
-// A refusal begins with the options that it is about, and may list others.
+// An error about options begins with their names, and may end with a list of others.
 var listedOptions = regexp.MustCompile(`^\w+(, \w+)*:|without \w+(, \w+)* and \w+$`)
 
 // optionMessage returns an error or a warning about arguments. If it is about one of these fields, it begins with "Options.".

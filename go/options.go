@@ -200,14 +200,14 @@ var fieldIndex = func() map[string]int {
 	return fields
 }()
 
-// setting is an option of the library, with its number there.
+// setting links a field of Options to the index of the library's option.
 type setting struct {
 	name  string
 	field int
 	which int32
 }
 
-// findSettings finds the fields by the names that the library has for them. Each has one: a test checks that.
+// findSettings matches the library's options to the fields of Options by name. A test checks that each has a field.
 func (e *engine) findSettings() (client, lock []setting) {
 	for which := int32(0); ; which++ {
 		name := e.text(e.module.XoptionName(which))
@@ -232,10 +232,11 @@ func (e *engine) findSettings() (client, lock []setting) {
 	}
 }
 
-// Open has defaults for locks, and a program may give MaxTTL and TLS to its locks, too.
+// These options are accepted by both Open and locks: Open takes defaults for its locks, and locks ignore MaxTTL and
+// TLS.
 var tolerated = map[string]bool{"TTL": true, "MaxTTL": true, "TLS": true, "Renew": true, "Fence": true}
 
-// warnOfIgnored logs the options of a client that a lock was given in vain.
+// warnOfIgnored warns about client options that were passed to a lock, where they have no effect.
 func (e *engine) warnOfIgnored(given *Options) {
 	warn := func(name string, differs bool) {
 		if differs {
@@ -247,8 +248,8 @@ func (e *engine) warnOfIgnored(given *Options) {
 	warn("NoRestartGuard", given.NoRestartGuard && e.options.Guard != "off")
 }
 
-// set gives options to the library. It refuses those listed in others. The caller releases the texts when the library has copied
-// them.
+// set passes the options in own to the library, and rejects those in others. It returns the allocated strings, which
+// the caller releases once the library has copied them.
 func (e *engine) set(options *Options, own, others []setting, place string) ([]int32, *Error) {
 	if options.Keep {
 		return nil, badArgument("Keep: this option is only for Do")
@@ -284,7 +285,7 @@ func (e *engine) set(options *Options, own, others []setting, place string) ([]i
 	return texts, nil
 }
 
-// setOne returns what is wrong, or "". A text is the last of texts.
+// setOne sets one option, and returns an error message or "". The copy of a string value is the last element of texts.
 func (e *engine) setOne(which int32, value interface{}, texts []int32) string {
 	wrong := int32(0)
 	switch value := value.(type) {
@@ -295,7 +296,7 @@ func (e *engine) setOne(which int32, value interface{}, texts []int32) string {
 		if value > math.MaxInt64-time.Millisecond {
 			return fmt.Sprintf("%v is too long", value)
 		}
-		if value < time.Millisecond { // As by 10 in the place of 10 * time.Second.
+		if value < time.Millisecond { // For example, 10 instead of 10 * time.Second.
 			return fmt.Sprintf("%v is too short: expected a millisecond or more", value)
 		}
 		wrong = e.module.XsetNumber(which, float64((value+time.Millisecond-1)/time.Millisecond))
@@ -317,7 +318,7 @@ func (e *engine) setOne(which int32, value interface{}, texts []int32) string {
 	return ""
 }
 
-// ofClient translates the options that the library knows in another form.
+// ofClient returns a copy of the client's options in the form that the library expects.
 func (options Options) ofClient() *Options {
 	if options.NoRestartGuard {
 		options.Guard = "off"
@@ -336,7 +337,7 @@ func (options Options) ofClient() *Options {
 // and the URL of a group may contain commas.
 var severalURLs = regexp.MustCompile(`[,;|\s]((redis|valkey)s?(\+sentinel|\+cluster)?|unix)://|^((rediss?|valkeys?)://(.*@)?)?[^@/]*,[^@]*$`)
 
-// checkURLs refuses what the library would not get to see as it was meant. It never shows a URL, which may contain a password.
+// checkURLs rejects elements that the library would misread. It never shows a URL, which may contain a password.
 func checkURLs(urls []string) *Error {
 	for i, url := range urls {
 		switch {

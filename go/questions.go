@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Questions that no lock of this client is needed for.
+// Requests that need no lock: Peek, Drain, SetNodes and Metrics.
 
-// question is one that the library has not answered yet.
+// question is such a request that the library has not answered yet.
 type question struct {
 	reply event
-	ready chan *Error // Gets nil when the reply is there.
+	ready chan *Error // Receives nil once reply is set.
 }
 
 func (q *question) answer(reply event) {
@@ -18,14 +18,14 @@ func (q *question) answer(reply event) {
 	q.ready <- nil
 }
 
-// question begins one, unless begin returns a status, and waits for the reply. If the context ends before, leave asks for another reply;
-// it may be nil.
+// question starts a request by calling begin, which returns a status, and waits for the reply. If the context is done
+// first, it calls leave to make the library reply immediately, or returns the context's error if leave is nil.
 func (e *engine) question(ctx context.Context, begin func(number int32) int32, leave func(number int32)) event {
 	if ctx == nil {
 		return event{why: noContext()}
 	}
 	q := &question{ready: e.newChannel()}
-	number := uint32(0) // Of the goroutine of the engine.
+	number := uint32(0) // Used only in the engine's goroutine.
 	e.do(func() {
 		e.last++
 		number = e.last
@@ -56,21 +56,21 @@ func (e *engine) question(ctx context.Context, begin func(number int32) int32, l
 }
 
 func (e *engine) peek(ctx context.Context, resource string) (*Holder, error) {
-	is := e.question(ctx, func(number int32) int32 {
+	ev := e.question(ctx, func(number int32) int32 {
 		at := e.copy(resource)
 		defer e.release(at)
 		return e.module.Xpeek(at, int32(len(resource)), number)
 	}, nil)
-	if is.why != nil {
-		return nil, newLock(e, []string{resource}, nil).failure(is.why)
+	if ev.why != nil {
+		return nil, newLock(e, []string{resource}, nil).failure(ev.why)
 	}
-	return is.holder, nil
+	return ev.holder, nil
 }
 
 func (e *engine) drain(ctx context.Context) error {
 	begin := func(number int32) int32 { return e.module.Xdrain(number) }
-	if is := e.question(ctx, begin, nil); is.why != nil {
-		return is.why
+	if ev := e.question(ctx, begin, nil); ev.why != nil {
+		return ev.why
 	}
 	return nil
 }
@@ -92,9 +92,9 @@ func (e *engine) setNodes(ctx context.Context, urls []string) error {
 		return nil
 	}
 	switch why.cause {
-	case errTimedOut: // The context is over, whatever has ended it.
+	case errTimedOut: // The library reports this for both a deadline and a canceled context.
 		why.cause = ctx.Err()
-	case errCanceled: // By another call.
+	case errCanceled: // A later call has superseded this one.
 		why.cause = context.Canceled
 	}
 	return why
@@ -103,7 +103,7 @@ func (e *engine) setNodes(ctx context.Context, urls []string) error {
 func (e *engine) metrics(label string) string {
 	at := int32(0)
 	if label != "" {
-		at = e.copy(strings.ReplaceAll(label, "\x00", `\x00`)) // The library would cut it there.
+		at = e.copy(strings.ReplaceAll(label, "\x00", `\x00`)) // A NUL would truncate the label.
 	}
 	text := e.module.Xmetrics(at)
 	defer e.release(at, text)

@@ -163,7 +163,7 @@ func (client *Client) closeUnused() {
 	client.engine.do(func() {
 		if len(client.engine.leases) == 0 {
 			go client.engine.close()
-		} else { // The next garbage collection asks again.
+		} else { // Check again after the next garbage collection.
 			runtime.SetFinalizer(client, (*Client).closeUnused)
 		}
 	})
@@ -204,7 +204,7 @@ func (client *Client) Drain(ctx context.Context) error {
 // TryLock tries to acquire the lock once, without waiting. If another client holds it, the error matches [ErrHeld].
 // With Options.UnlessHeld, it first takes about Options.NodeTimeout to confirm the holder.
 func (client *Client) TryLock(resource string, options *Options) (*Lock, error) {
-	defer runtime.KeepAlive(client) // Or it could close itself meanwhile.
+	defer runtime.KeepAlive(client) // Otherwise its finalizer could close the client during the call.
 	lock := newLock(client.engine, []string{resource}, options)
 	if options != nil && options.Wait != 0 {
 		return nil, lock.failure(badArgument("Wait: cannot be used with TryLock, which does not wait"))
@@ -247,7 +247,8 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 		return lock.failure(badArgument("work: expected a function, not nil"))
 	}
 	if given := lock.given; given != nil && given.Keep {
-		if given.Shared || given.Permits != 0 { // Else this would come out when the work is done, and the lock would stay held.
+		// Check this now. Otherwise it would fail only after the work is done, and the lock would stay held.
+		if given.Shared || given.Permits != 0 {
 			return lock.failure(badArgument("Keep: cannot be combined with Shared or Permits"))
 		}
 		end, given.Keep = (*Lock).Leave, false
@@ -258,11 +259,11 @@ func (client *Client) Do(ctx context.Context, resource string, options *Options,
 	return lock.run(ctx, work, end)
 }
 
-// run does the work, and ends the lock however the work ends.
+// run calls work, and then releases or leaves the lock by calling end, even if work panics.
 func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) error, end func(*Lock) error) (err error) {
 	lease := lock.context(ctx)
 	defer func() {
-		why, _ := lease.alarm.reason().(*Error) // A release is no Error.
+		why, _ := lease.alarm.reason().(*Error) // After a release, the reason is context.Canceled, so why is nil.
 		if !lock.hasEnded() {
 			late, _ := end(lock).(*Error)
 			switch {
@@ -281,14 +282,14 @@ func (lock *Lock) run(ctx context.Context, work func(context.Context, *Lock) err
 	return work(lease, lock)
 }
 
-// interrupted adds the error of the work to the reason why its lease has ended.
+// interrupted combines the error of the work with the reason why its lease was at risk or lost.
 func interrupted(why *Error, work error, byLease bool) error {
 	if work == nil || work == error(why) || byLease && work == context.Canceled {
 		return why
 	}
 	both := why.and(work)
 	both.Words += "; the work failed: " + printable(work.Error())
-	both.ours = byLease
+	both.byLease = byLease
 	return both
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// scheduling is how the engine shares the processors with the goroutines of the program.
+// scheduling is the state with which the engine shares the processors with the program's goroutines.
 type scheduling struct {
 	alarm         time.Duration // When the timer wakes the engine.
 	timer, backup *time.Timer
@@ -72,9 +72,9 @@ func (e *engine) forgetResume() {
 	}
 }
 
-// gather makes the requests of many goroutines leave in one write to each server. A goroutine that has just got a result often sends its
-// next request at once, so the engine yields until all of them have run. Beside busy goroutines, that can take longer than a lease lasts,
-// so the timer ends the wait, too.
+// gather batches the requests of many goroutines into one write to each server. A goroutine that has just received a
+// result often sends its next request at once, so the engine yields until all of them have run. With busy goroutines,
+// that can take longer than a lease lasts, so the timer also interrupts the wait.
 func (e *engine) gather() {
 	e.forgetResume()
 	if e.waking.Load() <= 0 || !e.hasTasks() {
@@ -99,7 +99,7 @@ func (e *engine) hasTasks() bool {
 	return len(e.tasks) > 0
 }
 
-// sleeper keeps engine.waking for one lock. A goroutine is counted only while it is blocked on the channel for its result, so the engine
+// sleeper updates engine.waking for one lock. A goroutine is counted only while it is blocked on the channel for its result, so the engine
 // never waits for one that runs a callback or polls in a bubble.
 type sleeper struct{ state atomic.Int32 }
 

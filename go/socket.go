@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// socket is a connection as the library sees it: it never blocks. Goroutines wait in its place.
+// socket presents a net.Conn to the library as a non-blocking socket. Helper goroutines make the blocking calls.
 //
-//	server --> live() --> bytes --> take() --> unread --> the library
-//	server <-- write() <-- rest <-- send() <-- say() <--- the library
+//	server --> run() ----> bytes --> take() --> unread ----> the library
+//	server <-- write() <-- rest <--- send() <-- output() <-- the library
 //
-// TLS, if there is any, is between bytes and unread, and between say() and send().
+// With TLS, decryption happens between bytes and unread, and encryption between output() and send().
 //
-// live() pauses while bytesMax bytes wait for take(). So TCP slows down a server that talks faster than the library listens, and the
-// engine gets back to its timers after a bounded amount of work.
+// run() pauses while bytesMax bytes wait for take(). TCP thus slows down a server that sends faster than the library
+// reads, and the engine gets back to its timers after a bounded amount of work.
 type socket struct {
 	engine           *engine
 	number           int32
@@ -25,36 +25,36 @@ type socket struct {
 	ctx              context.Context
 	cancel           context.CancelFunc
 
-	// Set before it is connected.
+	// These are valid once connected is true.
 	conn   net.Conn
 	direct direct
 
-	guard     sync.Mutex
-	news      *sync.Cond
-	bytes     []byte
-	connected bool
-	shaken    bool  // The TLS handshake is over.
-	err       error // No more bytes will come.
-	listed    bool  // In engine.arrived.
-	taken     int   // How many of the bytes TLS may read before the next take().
+	guard         sync.Mutex
+	news          *sync.Cond
+	bytes         []byte
+	connected     bool
+	handshakeDone bool  // The TLS handshake has succeeded or failed.
+	err           error // Why no more bytes will arrive, or nil.
+	listed        bool  // Whether the socket is in engine.arrived.
+	taken         int   // How many of the bytes TLS may read before the next take().
 
-	// Of the handshake.
+	// The goroutine of the TLS handshake sets these.
 	asked   atomic.Bool // The server has asked for a client certificate, and there is none.
-	secured atomic.Bool // It has succeeded.
+	secured atomic.Bool // The handshake has succeeded.
 
-	// Of the engine.
-	unread  []byte
-	up      bool
-	fault   error // io.EOF: closed by the server.
-	tls     *tls.Conn
-	shaking bool
-	unsaid  []byte // Until the handshake is over.
-	resets  bool   // See resetOnClose.
+	// Only the engine's goroutine uses these.
+	unread      []byte
+	up          bool
+	fault       error // Why the connection failed; io.EOF if the server closed it.
+	tls         *tls.Conn
+	inHandshake bool
+	deferred    []byte // Output that waits for the TLS handshake to finish.
+	resets      bool   // See resetOnClose.
 
-	otherHosts []string // Those that the certificate may also be for.
+	otherHosts []string // Further host names for which a certificate is accepted.
 
 	writeGuard sync.Mutex
-	rest       []byte // What the system has not taken at once.
+	rest       []byte // Output that could not be written without blocking.
 	writing    bool
 	closing    bool
 }
@@ -63,17 +63,17 @@ const (
 	readSize  = 16384
 	bytesMax  = 4 * readSize
 	keepAlive = 15 * time.Second
-	lastWords = 2 * time.Second // For what is still to be written when it is closed.
+	lingerMax = 2 * time.Second // How long a closed socket may take to flush its output.
 )
 
-// ---- Goroutines of its own ----
+// ---- The socket's goroutines ----
 
-// live connects, and reads until there is nothing more to read.
-func (s *socket) live(secret *secret) {
+// run connects, and then reads until the connection fails or is closed.
+func (s *socket) run(secret *secret) {
 	dialer := net.Dialer{KeepAlive: keepAlive}
 	conn, err := dialer.DialContext(s.ctx, s.network, s.address)
 	if err == nil {
-		secret.fetch(s.ctx) // Now, so that it is not an old one when the server is back.
+		secret.fetch(s.ctx) // Only after connecting, so that the credentials are fresh after an outage.
 	}
 	s.change(func() {
 		if s.connected, s.err = err == nil, err; err == nil {
@@ -81,7 +81,7 @@ func (s *socket) live(secret *secret) {
 			s.attach(conn)
 		}
 	})
-	if err == nil && s.ctx.Err() != nil { // end() may have come before.
+	if err == nil && s.ctx.Err() != nil { // end() may have run before conn was set.
 		_ = conn.Close()
 	}
 	for err == nil {
@@ -90,7 +90,7 @@ func (s *socket) live(secret *secret) {
 	}
 }
 
-// awaitRoom waits until the engine has taken the bytes, if there are many. After end(), nobody does, and they are dropped.
+// awaitRoom waits while the input buffer is full. After end(), the engine no longer reads it, so it is discarded.
 func (s *socket) awaitRoom() {
 	s.guard.Lock()
 	defer s.guard.Unlock()
@@ -114,10 +114,10 @@ func (s *socket) drop(n int) {
 	}
 }
 
-// change does something that the engine has to look at.
-func (s *socket) change(it func()) {
+// change runs a function under the guard, and then notifies the engine of the socket's new state.
+func (s *socket) change(update func()) {
 	s.guard.Lock()
-	it()
+	update()
 	first := !s.listed
 	s.listed = true
 	s.news.Broadcast()
@@ -150,12 +150,12 @@ func (s *socket) write() {
 
 // ---- The engine's side ----
 
-// take has a look at what goroutines have reported.
+// take collects the input and the state changes that the socket's goroutines have recorded.
 func (s *socket) take() {
 	s.guard.Lock()
 	s.listed = false
 	s.up = s.connected
-	shaken, err := s.shaken, s.err
+	handshakeDone, err := s.handshakeDone, s.err
 	if s.tls == nil {
 		s.fault = err
 		s.unread = append(s.unread, s.bytes...)
@@ -163,12 +163,12 @@ func (s *socket) take() {
 	}
 	s.taken = len(s.bytes)
 	s.guard.Unlock()
-	if s.shaking && shaken {
-		s.shaking = false // If the handshake has failed, decrypt gets its error.
-		s.say(s.unsaid)
-		s.unsaid = nil
+	if s.inHandshake && handshakeDone {
+		s.inHandshake = false // If the handshake has failed, decrypt gets its error.
+		s.output(s.deferred)
+		s.deferred = nil
 	}
-	if s.tls != nil && !s.shaking {
+	if s.tls != nil && !s.inHandshake {
 		s.decrypt()
 	}
 }
@@ -185,7 +185,7 @@ func (s *socket) decrypt() {
 	}
 }
 
-// events are those that poll() would return.
+// events returns the events that poll() would report for the socket.
 func (s *socket) events() int32 {
 	events := int32(0)
 	if len(s.unread) > 0 || s.fault != nil {
@@ -197,10 +197,10 @@ func (s *socket) events() int32 {
 	return events
 }
 
-func (s *socket) say(bytes []byte) {
+func (s *socket) output(bytes []byte) {
 	switch {
-	case s.shaking:
-		s.unsaid = append(s.unsaid, bytes...)
+	case s.inHandshake:
+		s.deferred = append(s.deferred, bytes...)
 	case s.tls != nil:
 		_, _ = s.tls.Write(bytes)
 	default:
@@ -208,7 +208,7 @@ func (s *socket) say(bytes []byte) {
 	}
 }
 
-// send takes everything.
+// send never blocks. It leaves the bytes that it cannot write immediately to a goroutine.
 func (s *socket) send(bytes []byte) {
 	s.writeGuard.Lock()
 	defer s.writeGuard.Unlock()
@@ -247,7 +247,7 @@ func (s *socket) end() {
 	defer s.writeGuard.Unlock()
 	s.closing = true
 	if s.writing && !s.resets {
-		_ = s.conn.SetWriteDeadline(time.Now().Add(lastWords))
+		_ = s.conn.SetWriteDeadline(time.Now().Add(lingerMax))
 	} else {
 		_ = s.conn.Close()
 	}
@@ -255,11 +255,11 @@ func (s *socket) end() {
 
 // ---- TLS ----
 
-// secure: from now on, all bytes go through TLS.
+// secure starts the TLS handshake. All later traffic is encrypted.
 func (s *socket) secure(config *tls.Config) {
 	if config.GetClientCertificate == nil {
 		config.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			for i := range config.Certificates { // As package tls chooses.
+			for i := range config.Certificates { // Choose a certificate as package tls does.
 				if request.SupportsCertificate(&config.Certificates[i]) == nil {
 					return &config.Certificates[i], nil
 				}
@@ -268,13 +268,13 @@ func (s *socket) secure(config *tls.Config) {
 			return &tls.Certificate{}, nil
 		}
 	}
-	s.tls = tls.Client(under{s.conn, s}, config)
-	s.shaking = true
+	s.tls = tls.Client(tlsTransport{s.conn, s}, config)
+	s.inHandshake = true
 	go func() {
 		err := s.tls.HandshakeContext(s.ctx)
 		s.secured.Store(err == nil)
 		s.change(func() {
-			s.shaken = true
+			s.handshakeDone = true
 			if err != nil {
 				s.err = err
 			}
@@ -282,14 +282,14 @@ func (s *socket) secure(config *tls.Config) {
 	}()
 }
 
-// under is the connection under TLS. While the handshake goes on, reading waits for bytes; after it, the engine reads, and must not
-// wait.
-type under struct {
+// tlsTransport is the connection underneath TLS. Reads block during the handshake, but not afterward, when the engine
+// is the reader.
+type tlsTransport struct {
 	net.Conn
 	socket *socket
 }
 
-func (u under) Read(to []byte) (int, error) {
+func (u tlsTransport) Read(to []byte) (int, error) {
 	s := u.socket
 	s.guard.Lock()
 	defer s.guard.Unlock()
@@ -297,16 +297,16 @@ func (u under) Read(to []byte) (int, error) {
 		switch {
 		case s.err != nil:
 			return 0, s.err
-		case s.shaken:
+		case s.handshakeDone:
 			return 0, errAgain
 		}
 		s.news.Wait()
 	}
 	from := s.bytes
-	if s.shaken {
+	if s.handshakeDone {
 		from = from[:s.taken]
 	}
-	if len(from) == 0 { // The others came after take(), and bring about another one.
+	if len(from) == 0 { // The remaining bytes arrived after take(), and will trigger another call of it.
 		return 0, errAgain
 	}
 	n := copy(to, from)
@@ -314,12 +314,12 @@ func (u under) Read(to []byte) (int, error) {
 	return n, nil
 }
 
-func (u under) Write(bytes []byte) (int, error) {
+func (u tlsTransport) Write(bytes []byte) (int, error) {
 	u.socket.send(bytes)
 	return len(bytes), nil
 }
 
-// again is an error after which TLS goes on, as after a time limit.
+// again is a temporary error. As with a timeout, the TLS connection remains usable after it.
 type again struct{}
 
 func (again) Error() string   { return "nothing to read yet" }

@@ -1,6 +1,6 @@
 package redlock
 
-// Translates the typed errors of a connection into the numbers of lib/wasm/host.h. The library words them.
+// Translates connection errors into the codes of lib/wasm/host.h, from which the library composes its messages.
 
 import (
 	"crypto/tls"
@@ -73,7 +73,7 @@ func (e *engine) Xfault(number, why, size int32) int32 {
 	if s.fault == nil {
 		return 0
 	}
-	e.put(wordsOf(s.fault), why, size)
+	e.put(errorText(s.fault), why, size)
 	return errnoOf(s.fault)
 }
 

@@ -14,7 +14,7 @@ func (s *socket) attach(net.Conn) {}
 
 func (s *socket) writeNow(bytes []byte) []byte { return bytes }
 
-// readSoon waits until there is something new.
+// readSoon blocks until it has read some input or an error occurs.
 func (s *socket) readSoon() error {
 	var buffer [readSize]byte
 	n, err := s.conn.Read(buffer[:])

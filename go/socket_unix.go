@@ -37,7 +37,7 @@ func (s *socket) attach(conn net.Conn) {
 	}
 }
 
-// writeNow writes as much as the system takes at once, and returns the rest.
+// writeNow writes as much as it can without blocking, and returns the rest.
 func (s *socket) writeNow(bytes []byte) []byte {
 	d := &s.direct
 	d.unwritten = bytes
@@ -46,7 +46,8 @@ func (s *socket) writeNow(bytes []byte) []byte {
 	return bytes
 }
 
-// fetch returns false if nothing has come. Two goroutines may read, so the bytes are put in their place before another can.
+// fetch reads without blocking, and returns false if there is nothing to read. Two goroutines may call it, so it reads
+// under the guard to keep the bytes in order.
 func (s *socket) fetch(fd uintptr) bool {
 	s.guard.Lock()
 	defer s.guard.Unlock()
@@ -72,7 +73,7 @@ func (s *socket) fetch(fd uintptr) bool {
 	return true
 }
 
-// readSoon waits until there is something new.
+// readSoon blocks until it has read some input or an error occurs.
 func (s *socket) readSoon() error {
 	err := s.direct.raw.Read(s.direct.onReadable)
 	s.change(func() {

@@ -11,17 +11,17 @@ import (
 	"sync"
 )
 
-// hosted is what the library uses of the system, by numbers. It belongs to the engine.
+// hosted contains the system resources that the library uses. Only the engine's goroutine accesses it.
 type hosted struct {
 	sockets     []*socket
-	again       []*socket      // To be served once more.
+	again       []*socket      // Sockets to serve again in the next turn.
 	serving     []*socket      // Scratch space of serveAll.
 	decrypted   [readSize]byte // Scratch space of decrypt.
 	files       map[int32]*os.File
 	environment []string
 	tls         tlsFiles
-	secrets     map[string]*secret // By the server.
-	life        context.Context    // Ends with the engine.
+	secrets     map[string]*secret // Keyed by the server's address.
+	life        context.Context    // Canceled when the engine stops.
 	cancel      context.CancelFunc
 }
 
@@ -34,12 +34,12 @@ const (
 	readable = 1
 	writable = 2
 
-	// Of WASI.
+	// WASI error numbers.
 	eagain = 6
 	eio    = 29
 )
 
-// ---- Names ----
+// ---- DNS ----
 
 func (e *engine) Xresolve(name, id int32) {
 	host := e.text(name)
@@ -58,7 +58,7 @@ func (e *engine) found(id int32, addresses []string, err error) {
 	why, isUnknown := "it has no address", int32(0)
 	if err != nil {
 		var dns *net.DNSError
-		why = wordsOf(err)
+		why = errorText(err)
 		if errors.As(err, &dns) && dns.IsNotFound {
 			isUnknown = 1
 		}
@@ -68,8 +68,9 @@ func (e *engine) found(id int32, addresses []string, err error) {
 	e.release(at)
 }
 
-// wordsOf leaves out what is known already, such as the address: that is in the outer errors.
-func wordsOf(err error) string {
+// errorText returns the message of the innermost error. The outer ones add only what is already known, such as the
+// address.
+func errorText(err error) string {
 	var dns *net.DNSError
 	if errors.As(err, &dns) {
 		return dns.Err
@@ -102,10 +103,10 @@ func (e *engine) Xconnect(address, port int32) int32 {
 func (e *engine) Xbegin(number, server int32) {
 	s := e.sockets[number]
 	secret := e.secretFor(e.text(server))
-	go s.live(secret)
+	go s.run(secret)
 }
 
-// serveAll tells the library of all that goroutines have reported.
+// serveAll notifies the library of all sockets that have new input or a new state.
 func (e *engine) serveAll() {
 	e.guard.Lock()
 	arrived := len(e.arrived)
@@ -120,11 +121,11 @@ func (e *engine) serveAll() {
 	}
 }
 
-// readAll reads what has come, in place of the goroutines that would do it later: before a deadline counts, the answers that are
-// there do. If all processors are busy, those goroutines may have to wait.
+// readAll reads from all sockets directly, so that replies that have already arrived are counted before a deadline
+// passes. If all processors are busy, the sockets' own goroutines may not run in time.
 func (e *engine) readAll() {
 	for _, s := range e.sockets {
-		if s != nil && s.up && !s.shaking && s.fault == nil && s.readNow() { // A handshake waits for its bytes by itself.
+		if s != nil && s.up && !s.inHandshake && s.fault == nil && s.readNow() { // A handshake reads its own input.
 			s.take()
 			e.serve(s)
 		}
@@ -145,7 +146,7 @@ func (e *engine) serve(s *socket) {
 	}
 }
 
-// Xwatch: the library waits for something new, and it may be so already.
+// Xwatch is called when the library starts to watch for other events, which may already be pending.
 func (e *engine) Xwatch(number, events int32) {
 	if s := e.sockets[number]; s.events()&events != 0 {
 		e.again = append(e.again, s)
@@ -172,7 +173,7 @@ func (e *engine) Xwrite(number, at, size int32) int32 {
 	if s.fault != nil {
 		return -eio
 	}
-	s.say(e.memory()[uint32(at):][:size])
+	s.output(e.memory()[uint32(at):][:size])
 	return 0
 }
 
@@ -217,7 +218,7 @@ func (e *engine) XtlsStart(number, name int32) {
 }
 
 func (e *engine) XtlsWaits(number int32) int32 {
-	if s := e.sockets[number]; s != nil && s.shaking {
+	if s := e.sockets[number]; s != nil && s.inHandshake {
 		return 1
 	}
 	return 0

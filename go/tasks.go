@@ -13,13 +13,14 @@ type task struct {
 // opBegin creates the lock in the library, and starts its first operation.
 const opBegin int32 = -1
 
-// From this many releases on, they delay the acquires beside them by more than a second write to each server costs.
+// With at least this many releases, a second write to each server costs less than delaying the acquires in the same
+// batch.
 const manyReleases = 8
 
-// do has the engine's goroutine run the function, unless the client has ended.
+// do runs a function in the engine's goroutine without waiting for it, unless the engine has stopped.
 func (e *engine) do(run func()) { e.submit(task{run: run}) }
 
-// submit queues a task. An operation of a lock gets its result even if the engine ends, so the goroutines that wait for one need not
+// submit queues a task. An operation of a lock gets its result even if the engine stops, so the goroutines that wait for one need not
 // watch engine.ended, for which they would all compete.
 func (e *engine) submit(next task) {
 	e.guard.Lock()
@@ -31,11 +32,11 @@ func (e *engine) submit(next task) {
 	if closed == nil {
 		e.call()
 	} else if next.lock != nil {
-		next.lock.breakOff(closed)
+		next.lock.abort(closed)
 	}
 }
 
-// ask is do, and waits until the task is done. It returns false if the client has ended.
+// ask is like do, but waits until the function has run. It returns false if the engine has stopped.
 func (e *engine) ask(question func()) bool {
 	done := e.newChannel()
 	e.do(func() { question(); close(done) })
@@ -47,17 +48,17 @@ func (e *engine) ask(question func()) bool {
 	}
 }
 
-// ---- The owner ----
+// ---- The engine's goroutine ----
 
-// carryOut runs the tasks in their order, except that a new lock may overtake releases. A server replies only when it has executed all
-// that it has read, and a release, which is a script, takes it longer than an acquire. So many releases are left for the next turn, which
-// follows without a pause.
-func (e *engine) carryOut() {
+// runTasks runs the tasks in order, except that a new lock may overtake releases. A server replies only when it has
+// executed all that it has read, and a release, which is a script, takes longer than an acquire. A large batch of
+// releases is therefore left for the next turn, which follows immediately.
+func (e *engine) runTasks() {
 	e.startReleases()
 	e.guard.Lock()
 	e.tasks, e.doing = e.doing[:0], e.tasks
 	e.guard.Unlock()
-	var begun time.Duration // When the first new lock was taken up.
+	var begun time.Duration // When the first new lock of this batch was started.
 	for i, next := range e.doing {
 		e.reserve()
 		switch {
@@ -95,12 +96,12 @@ func (e *engine) startReleases() {
 func (e *engine) failTasks(why *Error) {
 	for _, left := range append(e.doing, e.tasks...) {
 		if left.lock != nil {
-			left.lock.breakOff(why)
+			left.lock.abort(why)
 		}
 	}
 	for _, lock := range e.releases {
 		if lock != nil {
-			lock.breakOff(why)
+			lock.abort(why)
 		}
 	}
 }

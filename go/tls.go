@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// tlsFiles are those that the options name, or the settings of the machine.
+// tlsFiles contains the TLS files that the options or the settings file name.
 type tlsFiles struct {
 	ca, cert, key pemFile
-	max           int64 // Bytes in each.
-	parsed        bool  // The present texts have been parsed, perhaps without success.
+	max           int64 // The maximum size of each file, in bytes.
+	parsed        bool  // The current contents have been parsed, perhaps without success.
 	authorities   *x509.CertPool
 	own           []tls.Certificate
 }
@@ -50,7 +50,7 @@ func (files *tlsFiles) parse() error {
 			return fmt.Errorf("TLSKeyFile: %s: encrypted with a passphrase, which is not supported", files.key.path)
 		}
 		if err != nil {
-			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert.path, files.key.path, wordsOf(err))
+			return fmt.Errorf("TLSCertFile, TLSKeyFile: %s, %s: %s", files.cert.path, files.key.path, errorText(err))
 		}
 		files.own = []tls.Certificate{pair}
 	}
@@ -58,7 +58,8 @@ func (files *tlsFiles) parse() error {
 	return nil
 }
 
-// config is for a connection to a server of that name. For otherHosts, see host_tls_allow() in lib/wasm/host.h.
+// config returns the configuration for a connection to the host name. For otherHosts, see host_tls_allow() in
+// lib/wasm/host.h.
 func (files *tlsFiles) config(given *tls.Config, name string, otherHosts []string) *tls.Config {
 	config := given.Clone()
 	if config == nil {
@@ -71,7 +72,7 @@ func (files *tlsFiles) config(given *tls.Config, name string, otherHosts []strin
 		config.Certificates = files.own
 	}
 	if config.ServerName == "" {
-		host, _, _ := strings.Cut(name, "%") // The zone of an address.
+		host, _, _ := strings.Cut(name, "%") // Remove the zone of an IPv6 address.
 		config.ServerName = strings.TrimSuffix(host, ".")
 		hasOwnCheck := config.InsecureSkipVerify || config.VerifyPeerCertificate != nil || config.VerifyConnection != nil
 		if len(otherHosts) > 0 && !hasOwnCheck {
@@ -85,7 +86,7 @@ func (files *tlsFiles) config(given *tls.Config, name string, otherHosts []strin
 func alsoAccept(config *tls.Config, otherHosts []string) {
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		leaf := state.PeerCertificates[0] // A client always has one.
+		leaf := state.PeerCertificates[0] // On the client side, the list is never empty.
 		options := x509.VerifyOptions{DNSName: config.ServerName, Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
 		if config.Time != nil {
 			options.CurrentTime = config.Time()

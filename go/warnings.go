@@ -7,28 +7,28 @@ import (
 )
 
 const (
-	warningsMax  = 64 // That the logger has not got yet.
+	warningsMax  = 64 // The maximum number of warnings queued for the logger.
 	warningPause = time.Minute
 	loggerWait   = time.Second // How long Close waits for the logger.
 )
 
-// warnings tell the log why locks wait for servers, and which settings are unused or dangerous. The engine never waits for the logger,
-// which has a goroutine of its own.
+// warnings logs why locks wait for servers, and which settings are unused or dangerous. The engine never waits for the
+// logger, which runs in its own goroutine.
 type warnings struct {
 	lines   chan string
-	written chan struct{} // Closed when that goroutine ends.
+	written chan struct{} // Closed when the logger's goroutine exits.
 
-	// Of the engine: no warning before these moments. The restart guard has a pause of its own: it often follows an outage, whose
-	// warning must not hide it.
+	// The earliest times for the next warnings, used only by the engine. Warnings about the restart guard are
+	// rate-limited separately, so that one about the preceding outage cannot suppress them.
 	nextGuard, nextOther time.Duration
-	said                 map[string]bool // By once.
+	logged               map[string]bool // The texts that once has logged.
 }
 
 func newWarnings(logger *log.Logger) *warnings {
 	if logger == nil {
 		logger = log.Default()
 	}
-	w := &warnings{lines: make(chan string, warningsMax), written: make(chan struct{}), said: map[string]bool{}}
+	w := &warnings{lines: make(chan string, warningsMax), written: make(chan struct{}), logged: map[string]bool{}}
 	go func() {
 		defer close(w.written)
 		for line := range w.lines {
@@ -38,8 +38,9 @@ func newWarnings(logger *log.Logger) *warnings {
 	return w
 }
 
-// hear gets the reason of a lock without OnWaiting. The library chooses the lock to report: see lib/wasm/wait_log.c.
-func (w *warnings) hear(why *Error, waited time.Duration) {
+// handle receives the reason why a lock without OnWaiting is waiting. The library chooses which lock to report; see
+// lib/wasm/wait_log.c.
+func (w *warnings) handle(why *Error, waited time.Duration) {
 	next := &w.nextOther
 	for _, answer := range why.Answers {
 		if answer.Vote == "withheld" {
@@ -55,8 +56,8 @@ func (w *warnings) hear(why *Error, waited time.Duration) {
 
 // once logs a text unless it has been logged before.
 func (w *warnings) once(text string) {
-	if !w.said[text] {
-		w.said[text] = true
+	if !w.logged[text] {
+		w.logged[text] = true
 		w.log(text)
 	}
 }
@@ -68,7 +69,7 @@ func (w *warnings) log(text string) {
 	}
 }
 
-// await returns when the last warning is written, unless the logger is blocked. The engine has ended.
+// await waits up to loggerWait for the last warning to be written. Call it after the engine has stopped.
 func (w *warnings) await() {
 	limit := time.NewTimer(loggerWait)
 	defer limit.Stop()

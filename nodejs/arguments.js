@@ -1,9 +1,10 @@
 'use strict';
-// What the program may pass. Whether a value makes sense for a lock is for the library to say.
+// Checks the types of the program's arguments. The library validates their values.
 //
-// Each function returns plain copies, which can be sent to a worker thread, and which have no undefined members.
+// Each function returns plain copies without undefined members, which can be sent to a worker thread.
 
-const { isGeneratorFunction, isGeneratorObject, isProxy, isUint8Array } = require('./builtins.js').util.types; // Of any context.
+// Unlike instanceof, these also recognize objects from another vm context.
+const { isGeneratorFunction, isGeneratorObject, isProxy, isUint8Array } = require('./builtins.js').util.types;
 const { optionNames } = require('./client.js');
 const { RedlockError, warn } = require('./errors.js');
 const { URL_FORM, classOf, isForeignOption, isRedisClient, typeOf, unknownOption } = require('./hints.js');
@@ -14,10 +15,10 @@ const DURATIONS = new Set([
   'atRisk', 'connectTimeout', 'maxHold', 'maxTtl', 'nodeTimeout', 'quorumWait', 'reconnectMax', 'reconnectMin', 'retryMax', 'retryMin',
   'timeout', 'ttl', 'wait',
 ]);
-const OURS = ['keep', 'signal', 'timeout', 'worker']; // They are no options of the library.
+const PACKAGE_OPTIONS = ['keep', 'signal', 'timeout', 'worker']; // Options that the package handles without the library.
 const NESTED = ['credentialsFile', 'signal', 'tls']; // Their values may be objects.
 
-const refuse = (words, lock) => { throw new RedlockError('EINVAL', words, lock); };
+const refuse = (message, lock) => { throw new RedlockError('EINVAL', message, lock); };
 const expected = (subject, what, value, lock) => refuse(`${subject}: expected ${what}, got ${typeOf(value)}`, lock);
 const isText = (value) => typeof value === 'string' || isUint8Array(value);
 const textOf = (value) => typeof value === 'string' ? value : Buffer.from(value).toString();
@@ -25,7 +26,7 @@ const listOf = (value) => Array.isArray(value) ? Array.from(value) : [value];
 
 // ---- Names and tokens ----
 
-/** The names of a lock, for people. */
+/** Returns the name of a lock for messages. Several names are joined with commas. */
 function nameOf(names) {
   if (typeof names === 'string') return names;
   return listOf(names).map((name) => isText(name) ? textOf(name) : expected('name', 'a string, a Uint8Array, or an array of them', name))
@@ -36,7 +37,7 @@ function oneNameOf(name) {
   return isText(name) ? textOf(name) : expected('name', 'a string or a Uint8Array', name);
 }
 
-/** The option token, as lock.token returns it: a string, unless that would change its bytes. */
+/** Converts the token option to what lock.token returns: a string, unless that would change its bytes. */
 function tokenOf(token) {
   if (!isUint8Array(token)) return token;
   const text = textOf(token);
@@ -50,7 +51,7 @@ function checkLabel(label) {
 
 // ---- Options ----
 
-/** A Map, a promise or a URL has no members that could be mistaken for options, so it would pass for an empty object. */
+/** Rejects objects such as a Map, a promise or a URL, which would otherwise pass for empty options. */
 function isOptions(value) {
   return typeof value === 'object' && value !== null && classOf(value) === 'Object' && typeof value.then !== 'function' &&
     !isRedisClient(value);
@@ -76,11 +77,11 @@ function memberOf(object, name) {
 const ignored = new Set();
 
 /**
- * The options in an instance of a class, or in a proxy. A class may well have other methods and getters.
+ * Reads the options from a class instance or a proxy, which may also have unrelated methods and getters.
  * @param isAlone no servers were given, so a getter such as `host` may be meant to name them.
  */
 function readInstance(object, isAlone) {
-  const copy = { ...object }, known = [...optionNames(), ...OURS];
+  const copy = { ...object }, known = [...optionNames(), ...PACKAGE_OPTIONS];
   for (const name of known) copy[name] = memberOf(object, name);
   for (const [name, { get, value, enumerable }] of hiddenMembers(object)) {
     if (name in copy || !(get || (enumerable && typeof value !== 'function'))) continue;
@@ -95,7 +96,8 @@ function valueOf(name, value) {
   if (typeof value === 'number') return value > 0 && DURATIONS.has(name) ? Math.ceil(value) : value;
   if (typeof value === 'symbol') return {};
   if (typeof value !== 'object' || value === null || isUint8Array(value) || NESTED.includes(name)) return value;
-  // It is wrong for every option. The library says what it expects, possibly in another thread, where this value could not go.
+  // No option accepts this value. Pass a placeholder, which can be sent to a worker thread, and let the library report
+  // what it expects.
   return Array.isArray(value) ? [] : {};
 }
 
@@ -112,7 +114,7 @@ function readOptions(given, lock, isAlone = false) {
 }
 
 function checkSignal(signal, lock) {
-  // It may be of another context, with an AbortSignal of its own.
+  // The signal may come from another vm context, which has its own AbortSignal class.
   if (signal !== undefined && !isSignal(signal)) expected('option signal', 'an AbortSignal', signal, lock);
 }
 
@@ -131,7 +133,7 @@ function usingArguments(given, work, lock) {
   if (isGeneratorFunction(work)) refuse(GENERATOR, lock);
   const { keep = false, ...options } = lockOptions(given, lock);
   if (typeof keep !== 'boolean') expected('option keep', 'true or false', keep, lock);
-  // Else this would come out when the work is done, and the lock would stay held.
+  // Check this now. Otherwise it would fail only after the work is done, and the lock would stay held.
   if (keep && (options.shared || options.permits)) refuse('option keep: cannot be combined with shared or permits', lock);
   return { options: { renew: true, ...options }, keep, work };
 }

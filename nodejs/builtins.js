@@ -22,12 +22,12 @@ function load(name) {
   try {
     return LOADERS[name]();
   } catch {
-    // The second exists since Node.js 20.16, and serves bundles that only require() the package.
+    // getBuiltinModule() exists since Node.js 20.16, and serves bundles that only require() the package.
     return builtins.imported[name] ?? process.getBuiltinModule?.(name);
   }
 }
 
-// Each is loaded when it is asked for, because loading dns opens a handle.
+// The modules are loaded lazily, because loading dns opens a handle.
 const builtins = { imported: {} };
 for (const name of Object.keys(LOADERS)) Object.defineProperty(builtins, name, { get: () => load(name) });
 

@@ -1,13 +1,14 @@
 'use strict';
-// A client in this thread. The program gives a number to each lock and question, and is notified by report(number, event, why):
+// A client that runs in the current thread. The caller assigns an ID to each lock and each other request, and is
+// notified through report(id, event, why, answer):
 //
-//   'acquired', 'extended', 'released', 'left'   the end of that operation; without @why it has succeeded
+//   'acquired', 'extended', 'released', 'left'   the operation has finished; @why is set if it failed
 //   'atRisk', 'lost', 'waiting'                  as the library reports them
-//   'peeked', 'metrics', 'drained', 'changed'    with the answer behind @why
-//   'trace', 'quorum', 'closed', 'broken'        of the client itself
+//   'peeked', 'metrics', 'drained', 'changed'    the request has finished; its result is in @answer
+//   'trace', 'quorum', 'closed', 'broken'        events of the client itself
 //   'warning'                                    a line for the log, in @why
 //
-// @why is { code, text, servers, lists }; the last one may be missing.
+// @why is { code, text, servers, lists }, where lists is optional.
 
 const { path, util: { types: { isUint8Array } } } = require('./builtins.js');
 const { typeOf, unknownOption } = require('./hints.js');
@@ -18,9 +19,9 @@ const OPERATIONS = { acquire: 0, extend: 1, release: 2 }; // enum rlk_operation
 const EVENTS = [ // enum rlk_notice
   'acquired', 'extended', 'released', 'atRisk', 'lost', 'waiting', 'closed', 'quorum', 'drained', 'changed', 'warning',
 ];
-const OURS = { client: ['worker'], lock: ['signal'] }; // They are no options of the library.
+const PACKAGE_OPTIONS = { client: ['worker'], lock: ['signal'] }; // Options that the package handles without the library.
 
-let known; // The numbers of the library's options, by their names.
+let known; // Maps the names of the library's options to their indexes.
 
 function readOptionTable(machine) {
   const table = { client: new Map(), lock: new Map() }, { exports } = machine;
@@ -45,14 +46,14 @@ function misplaced(kind, name) {
 }
 
 class Client {
-  warning; // About options that have no effect, for the caller to print.
+  warning; // A warning about options that have no effect, for the caller to print.
   #machine;
   #files; // Paths that messages may quote.
-  #leases = new Map(); // Of the program's numbers: those of the library.
+  #leases = new Map(); // Maps the caller's IDs to the library's lease pointers.
 
   /**
    * Throws { code, text, servers } if something is wrong.
-   * @param worked() is called when the library has worked.
+   * @param worked() is called after each turn of the library's event loop.
    */
   constructor(servers, options, report, worked) {
     this.report = report ?? (() => {});
@@ -64,7 +65,7 @@ class Client {
     if (report) this.#machine.wake();
   }
 
-  /** Throws as a client would, and connects to no server. Returns its warning. */
+  /** Validates the arguments without connecting. Throws like the constructor, and returns any warning. */
   static check(servers, options) { return new Client(servers, options).warning; }
 
   #open(servers, options) {
@@ -98,13 +99,13 @@ class Client {
     return { code, text: isOfArgument ? respell(text, isOption, this.#files) : respellOptions(text, isOption), servers: [] };
   }
 
-  /** Returns the texts, which the caller releases when the library has copied them. */
+  /** Sets the options. Returns the allocated strings, which the caller frees once the library has copied them. */
   #set(kind, options) {
     const { exports } = this.#machine;
     const texts = [];
     exports.begin();
     for (const [name, value] of Object.entries(options)) {
-      if (value === undefined || OURS[kind].includes(name)) continue;
+      if (value === undefined || PACKAGE_OPTIONS[kind].includes(name)) continue;
       const which = known[kind].get(name);
       const expected = which === undefined ? undefined : this.#setOne(which, value, texts);
       if (which === undefined || expected) {
@@ -115,7 +116,7 @@ class Client {
     return texts;
   }
 
-  /** Returns what is wrong, or nothing. */
+  /** Sets one option. Returns an error message, or undefined on success. */
   #setOne(which, value, texts) {
     const { exports } = this.#machine;
     let expected;
@@ -139,7 +140,7 @@ class Client {
 
   // ---- Locks ----
 
-  /** @param what 'acquire'; or 'extend', to continue the lease of another process. */
+  /** @param what 'acquire', or 'extend' to adopt the lease of another process. */
   begin(id, what, names, options) {
     let lease;
     try {
@@ -178,12 +179,12 @@ class Client {
   }
 
   cancel(id) {
-    if (!this.#leases.has(id)) return; // It was refused, and the other thread did not know yet.
+    if (!this.#leases.has(id)) return; // The lock had already failed when the main thread sent this request.
     this.#machine.call('cancel', this.#leases.get(id));
     this.#machine.wake();
   }
 
-  /** The program has got the lock that it asked to adopt. */
+  /** Confirms that the program has received the lock that it asked to adopt. */
   confirm(id) {
     if (this.#leases.has(id)) this.#machine.call('confirm', this.#leases.get(id));
   }
@@ -197,7 +198,7 @@ class Client {
   }
 
   held(id) { return this.#machine.call('held', this.#leases.get(id)) === 1; }
-  /** Why the lease is over, as a code; undefined: it is not. */
+  /** Returns the error code that explains why the lease is no longer held, or undefined if there is none. */
   ending(id) {
     const status = this.#leases.has(id) ? this.#machine.call('ending', this.#leases.get(id)) : 0;
     if (status === 0) return undefined;
@@ -206,9 +207,9 @@ class Client {
   validity(id) { return this.#machine.call('validity', this.#leases.get(id)); }
   fence(id) { return this.#machine.call('fence', this.#leases.get(id)); }
   permit(id) { return this.#machine.call('permit', this.#leases.get(id)); }
-  /** For the program, so no later lease will have this token. */
+  /** Returns the token for the program, and ensures that no later lease reuses it. */
   token(id) { return this.#text('token', id); }
-  /** For a copy. If the program reads it, call token() before the release. */
+  /** Returns the token for caching. If the program reads the cached copy, call token() before the release. */
   undisclosedToken(id) { return this.#text('undisclosedToken', id); }
   #text(getter, id) {
     const at = this.#machine.call(getter, this.#leases.get(id));
@@ -238,7 +239,7 @@ class Client {
     this.#machine.wake();
   }
 
-  /** The program waits no longer: report the reason of each server. */
+  /** Stops waiting for setNodes(), which then fails with each server's reason. */
   leaveNodes(id) {
     this.#machine.call('leaveNodes', id);
     this.#machine.wake();
@@ -256,7 +257,7 @@ class Client {
 
   closeNow() { this.#machine.closeNow(); }
 
-  // ---- What the machine reports ----
+  // ---- Events from the WebAssembly instance ----
 
   #why(why) {
     if (why === undefined) return undefined;

@@ -1,31 +1,31 @@
 'use strict';
-// The clock and the timers of Node.js, as they were when this file was loaded: tests may put others in their places. Jest may have
-// done so before.
+// The real clocks and timers of Node.js. They are saved when this file is loaded, because tests may replace them with
+// fakes. Jest may already have done so.
 
 const { os, perf_hooks: { performance }, timers } = require('./builtins.js');
 
 const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
 const { now: wall } = Date;
 const { hrtime, uptime } = process;
-const isFake = (method) => method.clock !== undefined; // Jest and Sinon mark them so.
+const isFake = (method) => method.clock !== undefined; // Jest and Sinon add this property to their fakes.
 const nextTick = isFake(process.nextTick) ? setImmediate : process.nextTick;
 const STEP_MS = 50;
-// Some systems count the seconds since their start, and no parts of them.
+// The resolution of os.uptime(), which counts only whole seconds on some systems.
 const UPTIME_STEP_MS = process.platform === 'linux' ? 10 : 1000;
 
-/** Milliseconds. */
+/** Returns the monotonic time in milliseconds. */
 const now = isFake(hrtime) ? () => performance.now() : () => {
   const [seconds, nanoseconds] = hrtime();
   return seconds * 1000 + nanoseconds / 1e6;
 };
 
-// now() stands still while the machine is suspended, and leases do not. Then the wall clock runs ahead of it, as it also does if
-// that one is set: the time since the machine was started tells the two apart.
+// now() stops while the machine is suspended, but leases keep running. After a suspension, the wall clock has jumped
+// ahead of now(). Setting the wall clock has the same effect, so the system's uptime is used to distinguish the two.
 let awake = os.uptime() * 1000 - now();
-let slept = new Float64Array(new SharedArrayBuffer(8)); // One number, for all threads that share it.
+let slept = new Float64Array(new SharedArrayBuffer(8)); // The time spent suspended, shared with worker threads.
 let ahead = wall() - now();
 
-/** Milliseconds of a clock that goes on while the machine is suspended, and that cannot be set. */
+/** Returns a monotonic time in milliseconds that includes suspensions. */
 function clock() {
   const time = now();
   const difference = wall() - time;
@@ -37,13 +37,13 @@ function clock() {
   return time + slept[0];
 }
 
-/** The same for what one thread tells another: now() may be another clock there. */
+/** Like clock(), but comparable between threads, in which now() may use different clocks. */
 function commonClock() {
   clock();
   return uptime() * 1000 + slept[0];
 }
 
-/** In a new thread: @param common `slept` of the thread that has started it. */
+/** Call this in a new thread. @param common the `slept` array of the parent thread. */
 function share(common) {
   slept = common;
   awake -= slept[0];

@@ -4,7 +4,7 @@
 
 const TYPE = /^[A-Za-z_$][\w$]{0,63}$/, CODE = /^[A-Z][A-Z_]{1,39}$/;
 
-/** A failure that has been put into words already, by the thread that has the function. */
+/** A failure whose message is safe to show, because the main thread has already passed it through describe(). */
 class Described extends Error {}
 
 function describe(thrown) {

@@ -23,12 +23,12 @@ class RedlockError extends Error {
    * Programs may also call this like the constructor of Error, with a message and options.
    * @param lock name of the lock, or undefined.
    */
-  constructor(code, words, lock, servers = [], lists = []) {
-    if (typeof words === 'string') {
-      super(lock === undefined ? oneLine(words) : `lock '${shown(lock)}': ${oneLine(words)}`);
+  constructor(code, message, lock, servers = [], lists = []) {
+    if (typeof message === 'string') {
+      super(lock === undefined ? oneLine(message) : `lock '${shown(lock)}': ${oneLine(message)}`);
       this.code = code;
     } else {
-      super(code, words);
+      super(code, message);
     }
     this.lock = lock;
     this.servers = servers;
@@ -44,9 +44,9 @@ const errorOf = (why, lock, code = why.code) => new RedlockError(code, why.text,
 /** Returns a copy, because @cause may refer to @error, and a chain of causes must not be circular. */
 const withCause = (error, cause) => Object.assign(new RedlockError(error.message, { cause }), error);
 
-/** What Node.js calls ECONNREFUSED, or ENOENT, in words. */
-const wordsOf = (error) => SYSTEM.get(error.errno)?.[1] ?? error.message;
+/** Returns the description of a system error such as ECONNREFUSED, or else the error's message. */
+const errorText = (error) => SYSTEM.get(error.errno)?.[1] ?? error.message;
 
 const warn = (text) => process.emitWarning(oneLine(text), 'RedlockWarning');
 
-module.exports = { RedlockError, errorOf, shown, warn, withCause, wordsOf };
+module.exports = { RedlockError, errorOf, shown, warn, withCause, errorText };

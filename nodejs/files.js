@@ -1,16 +1,16 @@
 'use strict';
-// Files and the environment, by as many functions of WASI as the library needs: it reads the settings of the machine, and passwords.
+// The subset of WASI with which the library reads the environment, the settings file and credentials files.
 
 const { fs, path } = require('./builtins.js');
 const { isDenied } = require('./paths.js');
 
 const ERRORS = { EACCES: 2, EBADF: 8, EIO: 29, EISDIR: 31, ELOOP: 32, ENOENT: 44, ENOSYS: 52, ENOTDIR: 54, EPERM: 63 };
 const DIRECTORY = 3, REGULAR = 4, OTHER = 0;
-const ROOT = 3; // The descriptor of the one folder that is open from the start. Paths are whole ones, and WASI leaves out their first '/'.
-const FILES = 16; // From here on, those of Node.js.
+const ROOT = 3; // The descriptor of the only preopened directory, '/'. All paths are absolute, and WASI strips their leading '/'.
+const FILES = 16; // The offset that is added to the file descriptors of Node.js.
 const RIGHTS = 0xffffffffffffffffn;
 
-const kindOf = (about) => about.isFile() ? REGULAR : about.isDirectory() ? DIRECTORY : OTHER;
+const kindOf = (stats) => stats.isFile() ? REGULAR : stats.isDirectory() ? DIRECTORY : OTHER;
 
 /**
  * @param machine has the memory that the functions read and write.
@@ -19,7 +19,7 @@ const kindOf = (about) => about.isFile() ? REGULAR : about.isDirectory() ? DIREC
 function wasi(machine, denied) {
   const view = () => new DataView(machine.exports.memory.buffer);
   const bytes = (at, size) => new Uint8Array(machine.exports.memory.buffer, at, size);
-  // Returns the number of an error, or 0.
+  // Runs a function, and returns a WASI error number or 0.
   const attempt = (act) => {
     try {
       act();
@@ -30,14 +30,14 @@ function wasi(machine, denied) {
       return ERRORS.EPERM;
     }
   };
-  // With the rights of another user, a program must ignore the environment of its caller.
+  // A setuid or setgid program must ignore the environment of its caller.
   const isOurs = process.getuid?.() === process.geteuid?.() && process.getgid?.() === process.getegid?.();
   const read = () => Object.entries(isOurs ? process.env : {}).filter(([name]) => name.startsWith('REDLOCK_'))
     .map(([name, value]) => Buffer.from(`${name}=${name === 'REDLOCK_CONFIG' && value ? path.resolve(value) : value}\0`));
   let environment;
 
   return {
-    environ_sizes_get(count, size) { // The library begins with this.
+    environ_sizes_get(count, size) { // The library calls this before environ_get().
       environment = read();
       view().setUint32(count, environment.length, true);
       view().setUint32(size, environment.reduce((sum, each) => sum + each.length, 0), true);
@@ -81,13 +81,13 @@ function wasi(machine, denied) {
     },
     fd_filestat_get(fd, at) {
       return attempt(() => {
-        const about = fs.fstatSync(fd - FILES, { bigint: true });
+        const stats = fs.fstatSync(fd - FILES, { bigint: true });
         bytes(at, 64).fill(0);
-        view().setBigUint64(at, about.dev, true);
-        view().setBigUint64(at + 8, about.ino, true);
-        view().setUint8(at + 16, kindOf(about));
-        view().setBigUint64(at + 32, about.size, true);
-        view().setBigUint64(at + 48, about.mtimeNs, true);
+        view().setBigUint64(at, stats.dev, true);
+        view().setBigUint64(at + 8, stats.ino, true);
+        view().setUint8(at + 16, kindOf(stats));
+        view().setBigUint64(at + 32, stats.size, true);
+        view().setBigUint64(at + 48, stats.mtimeNs, true);
       });
     },
     fd_fdstat_get(fd, at) {

@@ -1,5 +1,5 @@
 'use strict';
-// What to tell a program that has passed the wrong thing. Any value may be a secret, so only its type is shown.
+// Hints for error messages about invalid arguments. Any value may be a secret, so only its type is shown.
 
 const URL_FORM = "pass the servers as URLs in the first argument, as in new Redlock(['redis://USER:PASSWORD@HOST:6379'])";
 const SENTINEL_FORM = "for Sentinel, pass one URL, as in new Redlock('redis+sentinel://HOST,HOST,HOST/NAME')";
@@ -26,7 +26,7 @@ const HINTS = new Map([
 
 const isRedisClient = (value) => typeof value?.sendCommand === 'function';
 
-/** 'Map', 'URL' and so on, in any context; 'Object' for a class of the program. */
+/** Returns the built-in class, such as 'Map' or 'URL', even across vm contexts. User-defined classes give 'Object'. */
 function classOf(value) {
   const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
   if (typeof globalThis[tag] === 'function') return tag;
@@ -42,7 +42,9 @@ function typeOf(value) {
   return name === 'Object' ? 'an object' : `${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`;
 }
 
-/** Says that there is no option of this name. The name may be a URL with a password, if keys and values were mixed up. */
+/**
+ * Returns the message for an unknown option. If keys and values were mixed up, the name may be a URL with a password.
+ */
 function unknownOption(name) {
   if (!/^[\w$-]{1,40}$/.test(name)) return `options: one of the keys is not an option name${name.includes('://') ? `: ${URL_FORM}` : ''}`;
   return `option ${name}: no such option${HINTS.has(name) ? `: ${HINTS.get(name)}` : ''}`;

@@ -1,5 +1,5 @@
 'use strict';
-// A lock over independent Redis or Valkey servers: index.d.ts describes it.
+// The package's entry point and its Redlock class. index.d.ts documents the API.
 
 const {
   changeArguments, checkLabel, checkResult, clientArguments, lockOptions, nameOf, oneNameOf, tokenOf, usingArguments,
@@ -13,8 +13,8 @@ const { allowListeners, throwIfAborted } = require('./signals.js');
 const { checkStack } = require('./stack.js');
 const { Watch } = require('./watch.js');
 
-const FOR_EVER_MS = 2 ** 31 - 1;
-const NUMBER_MAX = 2 ** 31 - 1; // The library has no greater ones.
+const TIMER_MAX_MS = 2 ** 31 - 1;
+const NUMBER_MAX = 2 ** 31 - 1; // The greatest ID that the library can report.
 const LOSSES = ['ECLOSED', 'EEXPIRED', 'EFAULT', 'ELOST'];
 
 /** The error of using(), if the lease was at risk or lost (@alarm), and the work has thrown @error. */
@@ -33,7 +33,7 @@ class Redlock {
   #holdings = new Map();
   #questions = new Map();
   #last = 0;
-  #owner; // What each Holding needs of this object.
+  #owner; // The parts of this object that each Holding needs.
   #trace;
   #onQuorum;
   #closed; // The promise of close(), and its resolve function.
@@ -63,7 +63,7 @@ class Redlock {
   // A lock that is held, or waited for, keeps the program alive; connections do not.
   #keep() { this.#lifetime.isBusy = this.#holdings.size + this.#questions.size > 0 || this.#closed !== undefined; }
 
-  /** For a lock or a question. A client may have more of them than there are numbers, one after the other. */
+  /** Returns an unused ID for a lock or another request. The IDs wrap around in a long-lived client. */
   #number() {
     do this.#last = this.#last % NUMBER_MAX + 1;
     while (this.#holdings.has(this.#last) || this.#questions.has(this.#last));
@@ -106,7 +106,7 @@ class Redlock {
 
   async acquire(names, options) {
     const name = nameOf(names);
-    try { // As traced(), which would take memory for as long as the lock waits.
+    try { // This inlines traced(), which would use extra memory for as long as the lock waits.
       return await this.#begin('acquire', 'acquired', names, name, lockOptions(options, name));
     } catch (error) {
       if (error instanceof RedlockError) Error.captureStackTrace(error);
@@ -118,7 +118,7 @@ class Redlock {
     const name = nameOf(names), options = lockOptions(given, name);
     if (options.token === undefined) throw new RedlockError('EINVAL', 'option token: expected the owner token of the lock', name);
     const lock = await traced(() => this.#begin('extend', 'extended', names, name, options));
-    // The library leaves the keys alone until it hears that the program has the lock.
+    // The library does not delete the keys until confirm() reports that the program has received the lock.
     if (this.#closed) throw new RedlockError('ECLOSED', 'the client is closed', lock.name);
     this.#client.confirm(holdingOf(lock).id);
     return lock;
@@ -151,7 +151,7 @@ class Redlock {
     return result;
   }
 
-  // ---- Questions ----
+  // ---- Requests that need no lock ----
 
   #ask(act) {
     checkStack();
@@ -164,7 +164,7 @@ class Redlock {
     });
   }
 
-  /** There may be no such question any more: the program has given it up. */
+  /** Settles a request, unless the program has already aborted it. */
   #answer(id, error, answer) {
     const question = this.#questions.get(id);
     this.#questions.delete(id);
@@ -187,7 +187,7 @@ class Redlock {
     return this.#ask((id) => this.#client.metrics(id, label));
   }
 
-  // ---- Other servers ----
+  // ---- Changing servers ----
 
   async setNodes(...given) {
     const { servers, signal, timeout } = changeArguments(...given);
@@ -197,7 +197,7 @@ class Redlock {
     const abort = () => this.#answer(id, signal.reason);
     try {
       signal?.addEventListener('abort', abort, { once: true });
-      if (timeout < FOR_EVER_MS) timer = setTimeout(() => this.#client.leaveNodes(id), timeout);
+      if (timeout < TIMER_MAX_MS) timer = setTimeout(() => this.#client.leaveNodes(id), timeout);
       await traced(() => this.#ask((number) => {
         id = number;
         this.#client.setNodes(id, servers);
@@ -231,18 +231,18 @@ class Redlock {
 
   #break(why) {
     const holdings = [...this.#holdings.values()];
-    for (const holding of holdings) holding.breakOff(why);
+    for (const holding of holdings) holding.fail(why);
     for (const { reject } of this.#questions.values()) reject(new RedlockError(why.code, why.text));
     this.#questions.clear();
     this.#closed ??= { promise: Promise.resolve() };
     this.#closed.resolve?.();
   }
 
-  // ---- The end ----
+  // ---- Shutdown ----
 
   async drain() {
     await this.#ask((id) => this.#client.drain(id));
-    await new Promise((resolve) => { setImmediate(resolve); }); // What waits for a release goes on before this.
+    await new Promise((resolve) => { setImmediate(resolve); }); // Let code that awaits the last release resume first.
   }
 
   close() {

@@ -1,4 +1,4 @@
-// The classes are those of index.js, so a program that both imports and requires the package has them once.
+// Re-exports the classes of index.js, so that import and require() return the same ones.
 
 import './builtins.mjs'; // It has to run first.
 import library from './index.js';

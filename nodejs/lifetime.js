@@ -12,12 +12,12 @@
 const { clearInterval, setInterval } = require('./clock.js');
 const { outside } = require('./outside.js');
 
-const FOR_EVER_MS = 2 ** 31 - 1;
+const TIMER_MAX_MS = 2 ** 31 - 1;
 
 const open = new Set();
 const dropped = new FinalizationRegistry((client) => client.close());
 
-// A program that ends releases its locks, after it has aborted the work that runs under them.
+// When the process exits, abort the work that runs under locks, and then release the locks.
 function closeAll() {
   for (const client of open) client.report(undefined, 'exiting');
   for (const client of open) client.closeNow();
@@ -25,7 +25,10 @@ function closeAll() {
 
 const nothing = () => {};
 
-/** Stands in for a function of the program. Once that is gone, it returns an error, which fails a TLS handshake or a log-in. */
+/**
+ * Wraps a callback without keeping it alive. Once it has been collected, the wrapper returns an error, which fails a
+ * TLS handshake or a login.
+ */
 function weakly(listener) {
   const reference = new WeakRef(listener);
   return (...values) => {
@@ -34,7 +37,7 @@ function weakly(listener) {
   };
 }
 
-/** The caller keeps @options, and with them the functions. */
+/** Returns a copy that refers to the callbacks only weakly. The caller must keep @options alive. */
 function detached(options) {
   const copy = { ...options };
   for (const name of ['credentials', 'onQuorum', 'trace']) {
@@ -57,17 +60,17 @@ class Lifetime {
     this.#report = new WeakRef(report);
     // The context of the caller (AsyncLocalStorage) may refer to the Redlock, too.
     this.client = outside(Lifetime.#create, this, Client, servers, detached(options));
-    this.#timer = outside(setInterval, nothing, FOR_EVER_MS).unref();
+    this.#timer = outside(setInterval, nothing, TIMER_MAX_MS).unref();
     dropped.register(report, this.client, this);
     if (open.size === 0) process.on('exit', closeAll);
     open.add(this.client);
   }
 
   static #create(lifetime, Client, servers, options) {
-    return new Client(servers, options, (id, event, why, answer) => lifetime.#pass(id, event, why, answer));
+    return new Client(servers, options, (id, event, why, answer) => lifetime.#deliver(id, event, why, answer));
   }
 
-  #pass(id, event, why, answer) {
+  #deliver(id, event, why, answer) {
     (this.#kept ?? this.#report.deref())?.(id, event, why, answer);
     if (event === 'closed' || event === 'broken') this.#end();
   }

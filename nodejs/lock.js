@@ -1,5 +1,5 @@
 'use strict';
-// A lock as the program has it, and what stands behind it.
+// The public Lock class, and the Holding class that contains a lock's private state.
 
 const { AsyncResource } = require('./builtins.js').async_hooks;
 const { nextTick, now } = require('./clock.js');
@@ -14,9 +14,9 @@ const RELEASED = 'the lock was released during this call';
 const EVENT_OF = { extend: 'extended', release: 'released', leave: 'left' };
 
 const dispose = Symbol.asyncDispose ?? Symbol('dispose');
-let holdingOf; // A lock.
+let holdingOf; // Returns the Holding of a Lock.
 
-/** Call a function of the program; what it throws does not reach the library. */
+/** Calls one of the program's callbacks. An exception is rethrown on the next tick, outside the library. */
 function notify(listener, value) {
   try {
     listener(value);
@@ -25,13 +25,13 @@ function notify(listener, value) {
   }
 }
 
-/** Calls @listener in the present async context. AsyncResource.bind() takes too much memory and time to do that for each lock. */
+/** Binds @listener to the current async context. AsyncResource.bind() is too slow and large to use for each lock. */
 function bound(listener) {
   const context = new AsyncResource('libredlock');
   return (value) => context.runInAsyncScope(listener, undefined, value);
 }
 
-/** Methods for programs await this: then an error says where the program has called them. */
+/** Public methods await this, so that an error's stack trace shows where the program called them. */
 async function traced(begin) {
   try {
     return await begin();
@@ -42,13 +42,13 @@ async function traced(begin) {
 }
 
 class Holding {
-  #pending = {}; // By the event that ends an operation: its promise.
+  #pending = {}; // The promises of pending operations, keyed by the event that completes each.
   #controller;
   #alarm; // Why the signal has fired.
   #ended = false;
-  #loss; // Why it has ended, if it was not released.
+  #loss; // The error with which the lease was lost, if it was.
   #begun = false;
-  #canceled; // By the program, and why.
+  #canceled; // { reason }, if the program has canceled the wait.
   #isDone = false; // The program has released it, or left it to another process.
   #abort;
   #work; // For using(): { alarm }, as it was when the program asked to release or leave the lock.
@@ -58,8 +58,8 @@ class Holding {
   #token;
 
   /**
-   * @param owner has the Watch, and over(id), which is called once, when nothing is held and nothing under way.
-   * @param token the one that the program has chosen, if any.
+   * @param owner provides the Watch, and over(id), which is called once the lock is neither held nor pending.
+   * @param token the caller-supplied owner token, if any.
    */
   constructor(client, owner, id, name, onWaiting, token) {
     this.client = client;
@@ -103,8 +103,8 @@ class Holding {
   beginWork() { this.#work = { alarm: undefined }; }
 
   /**
-   * The process exits, but the work of using() may have started others. For a lock from acquire(), an exit is an ordinary way to
-   * release it, which the program must not mistake for a loss.
+   * Aborts the work of using() when the process exits, because it may have started child processes. For a lock from
+   * acquire(), exiting is an ordinary way to release it, which the program must not mistake for a loss.
    */
   abortWork() {
     if (this.#work && !this.#isOver) this.#fire(new RedlockError('ECLOSED', 'the process is exiting', this.name));
@@ -113,13 +113,13 @@ class Holding {
   /** Why the signal has fired while the work relied on the lock; undefined if it has not. */
   interruption() {
     if (this.#isDone || this.#pending.left) return this.#work.alarm;
-    this.#look();
+    this.#checkLease();
     return this.#alarm;
   }
 
   /**
-   * The work under the lock is done. If too few servers have answered, the library asks the others later, or the lease ends: that
-   * is no trouble of the work.
+   * Releases or leaves the lock after the work is done. ENOQUORUM does not make the work fail, because the library
+   * retries the other servers later, or the lease expires.
    */
   async end(what) {
     if (this.#pending.left) await this.#pending.left.promise.catch(() => {});
@@ -131,13 +131,13 @@ class Holding {
     }
   }
 
-  /** End the wait for the lock. */
+  /** Cancels the wait for the lock. */
   cancel(reason) {
-    if (this.#begun || this.#ended) return; // The program is about to be notified that it is over.
+    if (this.#begun || this.#ended) return; // The wait has finished, and its result is about to be delivered.
     this.#canceled = { reason };
     try {
       checkStack();
-    } catch { // This is the listener of a signal: an exception would end the process.
+    } catch { // This runs in an abort listener, where an exception would terminate the process.
       Promise.resolve().then(() => this.cancel(reason));
       return;
     }
@@ -165,7 +165,8 @@ class Holding {
   #settle(event, error) {
     const wait = this.#pending[event], canceled = this.#canceled;
     delete this.#pending[event];
-    // It may have been granted at the very moment of the cancellation: when it is dropped, the library releases or leaves it.
+    // The lock may have been granted just as it was canceled. The library then releases or leaves it when it is
+    // dropped.
     const ended = !this.#begun ? error ?? canceled : event === 'released' || (event === 'left' && !error);
     if (!this.#begun) this.grantedAt = Math.floor(now());
     this.#begun = true;
@@ -181,21 +182,22 @@ class Holding {
     if (this.#ended) return;
     this.#ended = true;
     this.#loss = loss;
-    // A worker thread may report the loss while an operation is on its way there. One that was renewed and released at once is over, too.
+    // Operations can still be pending: a worker thread may report a loss before it receives them, and a release may
+    // overtake an extend.
     for (const { reject } of Object.values(this.#pending)) reject(loss ?? new RedlockError('ECANCELED', RELEASED, this.name));
     this.#pending = {};
     this.#owner.over(this.id);
-    this.#owner = this.#onWaiting = undefined; // A lock that is over does not keep its client from being collected.
+    this.#owner = this.#onWaiting = undefined; // A finished lock must not keep its client from being collected.
   }
 
-  /** The library has a fault, and the client is gone. */
-  breakOff(why) {
+  /** Fails the lock after an internal error has shut down the client. */
+  fail(why) {
     const error = this.#error(why);
     this.#fire(error);
     this.#finish(error);
   }
 
-  // ---- Questions ----
+  // ---- Properties ----
 
   // A worker thread may not know yet that the lock is released or left.
   get #isOver() { return this.#ended || this.#pending.released !== undefined || this.#pending.left !== undefined; }
@@ -214,21 +216,21 @@ class Holding {
     this.#abort?.(this.#alarm);
   }
 
-  /** If JavaScript was busy until the lease was over, or lost, the event has not come yet. */
-  #look() {
+  /** Fires the signal if the lease expired or was lost while a blocked event loop delayed the event. */
+  #checkLease() {
     const code = this.#alarm || this.#isOver ? undefined : this.client.ending(this.id);
     if (!code) return;
     checkStack(); // For the listeners.
     this.#fire(new RedlockError(code, ENDINGS[code] ?? OVER, this.name));
   }
 
-  /** Whatever the program asks of the signal, the answer is that of this moment. */
-  #attend(signal) {
+  /** Makes the signal check the lease whenever its state is read, so that the state is never stale. */
+  #keepCurrent(signal) {
     for (const name of ['aborted', 'reason', 'throwIfAborted']) {
       Object.defineProperty(signal, name, {
         configurable: true,
         get: () => {
-          this.#look();
+          this.#checkLease();
           return Reflect.get(AbortSignal.prototype, name, signal);
         },
       });
@@ -238,9 +240,9 @@ class Holding {
   get signal() {
     if (this.#controller === undefined) {
       const controller = new AbortController();
-      allowListeners(controller.signal); // It is for all that the work does.
+      allowListeners(controller.signal); // The work may pass it to any number of operations.
       if (this.#alarm) controller.abort(this.#alarm);
-      else this.#attend(controller.signal);
+      else this.#keepCurrent(controller.signal);
       this.#abort = bound((reason) => controller.abort(reason));
       this.#controller = controller;
     }

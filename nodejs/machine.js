@@ -1,8 +1,9 @@
 'use strict';
-// One client of the library, in a WebAssembly machine of its own: see lib/wasm/host.h for both sides of the border.
+// Runs one client of the C library in its own WebAssembly instance, the "machine". lib/wasm/host.h describes the
+// imports and exports.
 //
-// The library works when Node.js has something for it: answers of servers, a deadline, or a wish of the program. What it
-// reports meanwhile is kept, and passed on when it is done: so no function of the program ever runs inside it.
+// The library runs when a server replies, a deadline passes or the program makes a request. Its events are queued and
+// delivered after it returns, so the program's callbacks never run inside the library.
 
 const { crypto: { randomFillSync }, os, path, util: { TextDecoder } } = require('./builtins.js');
 const { clock, wall, now, nextTick, setTimeout, clearTimeout, setImmediate } = require('./clock.js');
@@ -11,15 +12,16 @@ const { outside } = require('./outside.js');
 const { DENIED } = require('./paths.js');
 const { Sockets } = require('./sockets.js');
 const { checkEntry, checkStack } = require('./stack.js');
-const wasm = require('./wasm.js'); // In Base64. The build generates this file, so that bundlers need not know of another one.
+// The module in Base64. The build generates this file, so that bundlers need not handle a .wasm file.
+const wasm = require('./wasm.js');
 
 const RENEWAL = { unchanged: 0, reloaded: 1, failed: 2 }; // enum rlk_tls_renewal
-// JavaScript was busy for so long that Node.js has not read the answers of the servers, or has not sent them the commands.
+// Event loop delays after which replies may still be unread (LATE_MS), or commands may have been sent late (STALL_MS).
 const LATE_MS = 5, STALL_MS = 50;
-// The timeout of an answer is then postponed by at most `ms`, and at most `times` times in a row: by LOGIN until the client has logged in to a
-// majority of the servers, which takes several commands, and by ANSWER from then on.
+// Timeouts are then postponed by at most `ms`, and at most `times` times in a row. LOGIN applies until the client has
+// logged in to a majority of the servers, which takes several commands, and ANSWER applies afterward.
 const ANSWER = { ms: 100, times: 6 }, LOGIN = { ms: 250, times: 40 };
-// Timers of Node.js stand still while the computer is suspended, and leases do not: so the program is notified soon after it.
+// Timers stop while the computer is suspended, but leases do not. Short sleeps notice an expiry soon after it resumes.
 const SLEEP_MAX_MS = 1000;
 const MACHINE = 0; // enum rlk_host_name
 
@@ -44,8 +46,8 @@ function instantiate(imports) {
 }
 
 class Machine {
-  exports = {}; // Those of the module. They throw `fault` if the library fails. The caller has checked the stack.
-  fault; // Why the library has ended the client: { code, text, servers }.
+  exports = {}; // The module's exports, which throw `fault` if the library fails. Callers must check the stack first.
+  fault; // The internal error that has shut down the client: { code, text, servers }.
   #exports;
   #isDenied = false;
   #isStopped = false;
@@ -53,31 +55,31 @@ class Machine {
   #answers = [];
   #lists = [];
   #memory = new Uint8Array();
-  #planned = false;
-  #soon = false;
+  #turnScheduled = false;
+  #flushScheduled = false;
   #wakeAt = Infinity;
   #timer;
-  #holds = 0; // Until when timeouts wait...
-  #excuses = 0; // ...and how often they had to.
-  #read = now(); // Node.js has read all that arrived until then...
-  #reading = now(); // ...and will have read up to here before the next planned turn.
+  #postponedUntil = 0; // The time until which timeouts are postponed.
+  #lateCount = 0; // How many times in a row the event loop was late.
+  #read = now(); // Node.js has read all data that arrived before this time.
+  #reading = now(); // The value that #read will have in the next scheduled turn.
 
   /**
    * @param report(name, ...values) gets all events: see #host() for the names.
-   * @param worked() is called when the library has worked.
+   * @param worked() is called after each turn of the library's event loop.
    */
   constructor(options, report, worked) {
     checkStack();
     this.report = report;
     this.worked = worked;
-    this.sockets = new Sockets(options, (fd, events) => this.#enter('ready', fd, events) === 1, () => this.#plan());
+    this.sockets = new Sockets(options, (fd, events) => this.#enter('ready', fd, events) === 1, () => this.#scheduleTurn());
     this.#exports = instantiate({ host: this.#host(), wasi_snapshot_preview1: wasi(this, () => { this.#isDenied = true; }) });
     this.exports = Object.fromEntries(Object.entries(this.#exports)
       .map(([name, value]) => [name, typeof value === 'function' ? this.#guarded(value) : value]));
     this.exports.__wasm_call_ctors();
   }
 
-  /** What to append to the error that the library has just returned; usually nothing. */
+  /** Returns a hint to append to the error that the library has just returned, or ''. */
   takeHint() {
     const hint = this.#isDenied ? ` (${DENIED})` : '';
     this.#isDenied = false;
@@ -123,7 +125,7 @@ class Machine {
         if (this.fault) return;
         for (const address of addresses) this.with(address, (at) => this.call('found', id, at));
         this.with(why, (at) => this.call('resolved', id, at, exists ? 0 : 1));
-        this.#plan();
+        this.#scheduleTurn();
       }),
 
       tlsOpen: (ca, cert, key, fileMax, why, size) => {
@@ -163,7 +165,7 @@ class Machine {
           this.#events.push('event', number, event, undefined);
           return;
         }
-        // A crowd of waiting locks has one reason. Kept once, it does not fill the heap before it is passed on.
+        // Many waiting locks often have the same reason. Share one object, so that the queue does not fill the heap.
         const reason = { status, why: text(why), servers: this.#answers, lists: this.#lists }, previous = this.#events.at(-1);
         this.#events.push('event', number, event, isSameReason(reason, previous) ? previous : reason);
         this.#answers = [];
@@ -178,7 +180,7 @@ class Machine {
     };
   }
 
-  // ---- Memory, which moves when it grows: then the old view of it is empty ----
+  // ---- Memory. Growing it detaches the old view, whose length becomes 0. ----
 
   get memory() {
     if (this.#memory.length === 0) this.#memory = new Uint8Array(this.exports.memory.buffer);
@@ -186,14 +188,14 @@ class Machine {
   }
   bytes(at, size) { return this.memory.subarray(at, at + size); }
   text(at) { return decoder.decode(this.memory.subarray(at, this.memory.indexOf(0, at))); }
-  /** As much as there is room for. Returns the length. */
+  /** Writes a NUL-terminated string, truncated to fit into @size bytes. Returns its length. */
   put(string, at, size) {
     const encoded = Buffer.from(string).subarray(0, size - 1);
     this.memory.set(encoded, at);
     this.memory[at + encoded.length] = 0;
     return encoded.length;
   }
-  /** A copy, with a NUL behind it, that the caller releases. */
+  /** Allocates a NUL-terminated copy, which the caller must free with exports.release(). */
   copy(value) {
     const encoded = typeof value === 'string' ? Buffer.from(value) : value;
     const at = this.exports.alloc(encoded.length + 1);
@@ -211,7 +213,7 @@ class Machine {
     }
   }
 
-  // ---- Work ----
+  // ---- Running the library ----
 
   /** Returns -1 if the library has failed. Throws a RangeError, and does nothing, if the stack is nearly full. */
   call(name, ...values) {
@@ -219,7 +221,7 @@ class Machine {
     return this.#enter(name, ...values);
   }
 
-  // Without the check, for calls from the event loop.
+  // Like call(), but without the stack check, for calls from the event loop.
   #enter(name, ...values) {
     if (this.fault) return -1;
     try {
@@ -241,7 +243,7 @@ class Machine {
     };
   }
 
-  // A fault in the library ends this client, and nothing else. Little is done here, since the stack may be full.
+  // An internal error shuts down only this client. Most of that is deferred, because the stack may be full.
   #break(error) {
     if (this.fault) return;
     this.fault = { code: 'EFAULT', text: `a fault in the library has ended the client: ${error.message}`, servers: [] };
@@ -253,33 +255,33 @@ class Machine {
     });
   }
 
-  /** What the program has asked for leaves when it is done with what it does now: all commands together. The first call connects. */
+  /** Sends the program's requests on the next tick, so that they are batched. The first call also connects. */
   wake() {
-    if (this.#soon) return;
+    if (this.#flushScheduled) return;
     this.sockets.start();
-    this.#soon = true;
+    this.#flushScheduled = true;
     const since = now();
     nextTick(() => {
-      this.#excuse(now() - since);
-      this.#soon = false;
+      this.#noteDelay(now() - since);
+      this.#flushScheduled = false;
       this.#sleep(this.#enter('flush'));
-      // It is reported later, so that a program that tries again and again lets others have their turn.
-      if (this.#events.length > 0) this.#plan();
+      // Deliver the events in a later turn, so that a retry loop cannot starve the event loop.
+      if (this.#events.length > 0) this.#scheduleTurn();
     });
   }
 
-  /** Before the program ends: what is written now still leaves, and nothing waits for answers. It is tried however full the stack is. */
+  /** Closes the client at process exit. It writes the releases without awaiting replies, and skips the stack check. */
   closeNow() {
     this.#enter('close');
     this.#enter('flush');
   }
 
-  get #patience() { return this.#enter('isReady') === 1 ? ANSWER : LOGIN; }
+  get #postponeLimit() { return this.#enter('isReady') === 1 ? ANSWER : LOGIN; }
 
-  // What the library has asked for left late, and the answers have yet to come.
-  #excuse(late) {
-    if (late > LATE_MS) this.#excuses++;
-    if (late >= STALL_MS) this.#holds = now() + Math.min(late, this.#patience.ms);
+  // Records that the event loop was @late ms late. After a stall, commands were sent late, so replies get more time.
+  #noteDelay(late) {
+    if (late > LATE_MS) this.#lateCount++;
+    if (late >= STALL_MS) this.#postponedUntil = now() + Math.min(late, this.#postponeLimit.ms);
   }
 
   // A program that was busy must not conclude that no server answers; but if it is always busy, requests still have to time out.
@@ -287,46 +289,46 @@ class Machine {
     const at = now();
     this.#read = this.#reading;
     this.#reading = at;
-    this.#excuse(at - since);
-    const isLate = at - since > LATE_MS || at < this.#holds;
-    const waits = isLate && this.#excuses <= this.#patience.times;
-    if (!waits) this.#excuses = this.#holds = 0;
-    else if (at >= this.#holds) this.#plan();
+    this.#noteDelay(at - since);
+    const isLate = at - since > LATE_MS || at < this.#postponedUntil;
+    const waits = isLate && this.#lateCount <= this.#postponeLimit.times;
+    if (!waits) this.#lateCount = this.#postponedUntil = 0;
+    else if (at >= this.#postponedUntil) this.#scheduleTurn();
     this.#settle(isLate ? this.#lateTurn(!waits) : this.#enter('turn'));
   }
 
   #lateTurn(isOverdue) { return this.#enter('lateTurn', now() - this.#read, isOverdue ? 1 : 0); }
 
-  // After all that Node.js has to read.
-  #plan() {
-    if (this.#planned) return;
-    this.#planned = true;
+  // Schedules a turn for after Node.js has read all pending input.
+  #scheduleTurn() {
+    if (this.#turnScheduled) return;
+    this.#turnScheduled = true;
     const since = now();
     setImmediate(() => {
-      this.#planned = false;
+      this.#turnScheduled = false;
       this.#turn(since);
     });
   }
 
   #settle(due) {
-    this.#pass();
+    this.#deliver();
     this.worked?.();
     this.#sleep(due);
   }
 
-  #pass() {
+  #deliver() {
     const events = this.#events;
     if (events.length === 0) return;
     this.#events = [];
     for (let i = 0; i < events.length; i += 4) this.report(events[i], events[i + 1], events[i + 2], events[i + 3]);
   }
 
-  // An early end does no harm.
+  // Sets the timer for the next turn. Waking up early is harmless.
   #sleep(due) {
     if (due < 0 || due >= this.#wakeAt || this.#isStopped) return;
-    const begin = now(), left = Math.min(Math.max(due - clock(), this.#holds - begin), SLEEP_MAX_MS);
+    const begin = now(), left = Math.min(Math.max(due - clock(), this.#postponedUntil - begin), SLEEP_MAX_MS);
     if (left <= 0) {
-      this.#plan();
+      this.#scheduleTurn();
       return;
     }
     clearTimeout(this.#timer);
@@ -334,9 +336,9 @@ class Machine {
     this.#timer = outside(setTimeout, () => {
       this.#reading = now();
       const late = this.#reading - begin - left;
-      this.#excuse(late);
+      this.#noteDelay(late);
       this.#wakeAt = Infinity;
-      this.#plan();
+      this.#scheduleTurn();
       // The program may block the loop again before the planned turn.
       if (late >= STALL_MS) this.#settle(this.#lateTurn(false));
     }, Math.ceil(left));

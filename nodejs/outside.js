@@ -6,8 +6,8 @@ const root = new AsyncResource('libredlock');
 root.emitDestroy(); // Only its context is needed. Jest would report it as an open handle.
 
 /**
- * Call a function that makes a socket or a timer. These outlive the request of the program that has caused them: as part of it, they
- * would keep all that it has (AsyncLocalStorage).
+ * Calls a function that creates a socket or a timer, outside the caller's async context. Such handles outlive the
+ * request that caused them, and would otherwise keep its AsyncLocalStorage data alive.
  */
 const outside = (make, ...values) => root.runInAsyncScope(make, undefined, ...values);
 

@@ -1,11 +1,11 @@
 'use strict';
-// Paths that the program has given, which may be something else by mistake: a URL with its password, or the contents of a key file.
+// Shows paths safely in messages. By mistake, a path may be a URL with its password, or the contents of a key file.
 
 const SHOWN_MAX = 300;
 const URL_START = /[a-z][a-z\d+.-]+:\/\//i;
 const DENIED = 'the permission model of Node.js denies access: allow this path with --allow-fs-read';
 
-/** For messages. */
+/** Returns the path without secrets or control characters, truncated if it is long. */
 function shownPath(file) {
   if (file.includes('-----BEGIN')) return '(PEM text instead of a path)';
   const url = URL_START.exec(file);

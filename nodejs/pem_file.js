@@ -7,7 +7,7 @@ const { now } = require('./clock.js');
 const CHUNK = 65536;
 const PIPE_MS = 5000, PIPE_PAUSE_MS = 5; // How long the writer of a pipe may take.
 
-/** As fs.readSync(). A pipe that has a writer, but no data yet, is waited for until @end. */
+/** Like fs.readSync(), but waits until the time @end for a pipe that has a writer and no data yet. */
 function readSome(fd, buffer, end) {
   for (;;) {
     try {
@@ -47,7 +47,7 @@ class PemFile {
   bytes;
   #path;
   #max;
-  #stats; // Of the file that the bytes are from.
+  #stats; // The fs.Stats of the file when the bytes were read.
 
   /** Reads the file. Throws if that fails, or if it has more than @max bytes. */
   constructor(file, max) {

@@ -1,5 +1,6 @@
 'use strict';
-// The same as client.js, with the client in a worker thread: worker.js. It renews leases there while JavaScript is busy here.
+// A proxy with the interface of client.js. The real client runs in a worker thread (worker.js), where it renews leases
+// even while this thread is busy.
 
 const { path, worker_threads: { MessageChannel, Worker, receiveMessageOnPort } } = require('./builtins.js');
 const { commonClock, setImmediate, slept } = require('./clock.js');
@@ -15,7 +16,10 @@ const BUNDLED = 'option worker: a worker thread cannot start from a bundle: mark
   'and deploy it in node_modules';
 const NO_WORKERS = 'option worker: the permission model of Node.js denies worker threads: allow them with --allow-worker';
 
-/** Functions stay here: only their names go. So do those of symbols, which are wrong in all options. */
+/**
+ * Functions cannot be sent to a worker, so only their options' names are. The same goes for symbols, which no option
+ * accepts.
+ */
 function split(options) {
   const values = {}, functions = [];
   for (const [name, value] of Object.entries(options)) {
@@ -26,8 +30,8 @@ function split(options) {
   return { values, functions };
 }
 
-/** Which option cannot go to a worker, in words. */
-function wordsOf(options) {
+/** Returns an error that names the option that cannot be sent to a worker. */
+function cloneError(options) {
   const { port1 } = new MessageChannel();
   const isWrong = ([, value]) => {
     try {
@@ -56,10 +60,10 @@ class Client {
   warning;
   #worker;
   #port;
-  #leases = new Map(); // What is known of them here: fence, permit, token, until when they are valid, and why they have ended.
+  #leases = new Map(); // The cached state of each lease: fence, permit, token, expiry time, and why it was lost.
   #events = [];
-  #isClosed = false; // Then nothing is held, whatever the worker thread has reported.
-  #isOver = false; // The event 'closed' or 'broken' has come, and it is the last one.
+  #isClosed = false; // Once this is set, no lock counts as held, whatever the worker thread has reported.
+  #isOver = false; // Whether the final event, 'closed' or 'broken', has arrived.
   #ended = new Int32Array(new SharedArrayBuffer(4));
 
   constructor(servers, options, report) {
@@ -74,29 +78,29 @@ class Client {
     try {
       this.#worker = new Worker(path.join(__dirname, 'worker.js'), {
         workerData: { port: port2, servers, options: split(options), ended: this.#ended, slept }, transferList: [port2],
-        // What the program loads into each of its threads is not for this one.
+        // Do not preload the program's modules into this thread.
         execArgv: [], env: { ...process.env, NODE_OPTIONS: '' },
       });
     } catch (error) {
       port1.close();
       if (isDenied(error)) throw { code: 'EUNSUPPORTED', text: NO_WORKERS, servers: [] };
-      throw error.name === 'DataCloneError' ? wordsOf(split(options).values) : error;
+      throw error.name === 'DataCloneError' ? cloneError(split(options).values) : error;
     }
     this.#worker.on('error', (error) => this.#break(error.text ?? error.message));
     this.#worker.on('exit', (status) => this.#break(`it exited with status ${status}`));
     this.#port.on('message', (message) => {
       this.#take(message);
-      this.#pass();
+      this.#deliver();
     });
     this.#worker.unref();
     this.#port.unref();
   }
 
-  /** The worker thread is gone. That is a fault unless it has reported the end of the client. */
+  /** Handles the exit of the worker thread, which is an error unless it has sent its final event. */
   #break(why) {
     this.#receive();
     this.#take(['event', undefined, 'broken', { code: 'EFAULT', text: `the worker thread has stopped: ${why}`, servers: [] }]);
-    this.#pass();
+    this.#deliver();
   }
 
   #post(...command) { this.#port.postMessage(command); }
@@ -110,7 +114,7 @@ class Client {
     else this.#events.push([kind, id, ...rest]);
   }
 
-  #pass() {
+  #deliver() {
     for (const [kind, ...values] of this.#events.splice(0)) {
       if (kind === 'event') this.report(...values);
       else this.#answer(...values);
@@ -119,11 +123,12 @@ class Client {
 
   async #answer(question, server) { this.#post('answer', question, await askFor(this.credentials, server)); }
 
-  // JavaScript may have been busy, and its messages have waited. What they say besides is passed on in its turn.
+  // Reads the messages that have queued up while this thread was busy. Leases are updated now, and events delivered
+  // later.
   #receive() {
     checkEntry(); // A stack overflow further down would lose a message.
     for (let message; (message = receiveMessageOnPort(this.#port)) !== undefined;) {
-      if (this.#events.length === 0) setImmediate(() => this.#pass());
+      if (this.#events.length === 0) setImmediate(() => this.#deliver());
       this.#take(message.message);
     }
   }
@@ -134,17 +139,17 @@ class Client {
     return this.#leases.get(id);
   }
 
-  // A lease expires before the worker thread says so.
+  // Checks the clock, because a lease expires before the worker thread can report that.
   #valid(id) { return this.held(id) ? this.#leases.get(id) : undefined; }
 
-  // ---- As client.js has it ----
+  // ---- The interface of client.js ----
 
   begin(id, what, names, options) {
     const given = split(options);
     try {
       this.#post('begin', id, what, names, given);
     } catch {
-      this.report(id, what === 'acquire' ? 'acquired' : 'extended', wordsOf(given.values));
+      this.report(id, what === 'acquire' ? 'acquired' : 'extended', cloneError(given.values));
     }
   }
   act(id, what) { this.#post('act', id, what); }
@@ -163,7 +168,10 @@ class Client {
   validity(id) { return Math.max(0, Math.floor((this.#lease(id)?.until ?? 0) - commonClock())); }
   fence(id) { return this.#valid(id)?.fence ?? 0; }
   permit(id) { return this.#valid(id)?.permit ?? -1; }
-  /** The library learns of the read before the release, since messages keep their order and a released lock does not ask. */
+  /**
+   * The library learns of the read before the release, because messages are ordered and a released lock never calls
+   * this.
+   */
   token(id) {
     const lease = this.#valid(id);
     if (lease && !lease.isDisclosed) {

@@ -1,5 +1,6 @@
 'use strict';
-// AbortSignals that may not be those of Node.js. Under jsdom even the global class is another one, and may lack throwIfAborted().
+// Helpers for AbortSignals from any implementation. jsdom replaces the global class with one that may lack
+// throwIfAborted().
 
 const { setMaxListeners } = require('./builtins.js').events;
 

@@ -1,22 +1,22 @@
 'use strict';
-// The sockets of one client: names, connections and TLS by Node.js, and user and password for the library to log in with.
+// The sockets of one client. Provides the library with DNS lookups, connections, TLS and credentials.
 
 const builtins = require('./builtins.js');
 const { setImmediate } = require('./clock.js');
 const { askFor } = require('./credentials.js');
-const { wordsOf } = require('./errors.js');
+const { errorText } = require('./errors.js');
 const { outside } = require('./outside.js');
 const { Tls, failureOf } = require('./tls.js');
 
 const { net } = builtins;
 
-const READABLE = 1, WRITABLE = 2; // As uv.h has them.
+const READABLE = 1, WRITABLE = 2; // These match uv.h.
 const AGAIN = -6, FAILED = -29; // EAGAIN and EIO of WASI.
-// The numbers of WASI for the errors that the library tells apart.
+// The WASI numbers of the errors that the library distinguishes.
 const ERRNOS = new Map(Object.entries({
   EACCES: 2, ECONNREFUSED: 14, ECONNRESET: 15, EHOSTUNREACH: 23, EMFILE: 33, ENETUNREACH: 40, ENFILE: 41, ENOENT: 44, EPIPE: 64,
 }));
-const IN_HANDSHAKE = 0x200, ASKED = 0x400; // As lib/wasm/host.h has them.
+const IN_HANDSHAKE = 0x200, ASKED = 0x400; // These match lib/wasm/host.h.
 const KEEP_ALIVE_MS = 15000;
 const LINGER_MS = 5000; // How long a closed socket waits for a server that does not read.
 
@@ -28,12 +28,12 @@ function destroy({ socket, raw, to, resets }) {
 
 class Sockets {
   #sockets = [];
-  #postponed = []; // Until start(); undefined from then on.
-  #secrets = new Map(); // Of a server: what to log in with, or why there is nothing.
+  #postponed = []; // Actions that wait for start(), which sets this to undefined.
+  #secrets = new Map(); // Maps each server to its credentials, or to the reason why there are none.
 
   /**
-   * @param ready(fd, events) notifies the library; returns whether it has waited for that.
-   * @param settled() when the library knows all that has come.
+   * @param ready(fd, events) notifies the library, and returns whether it was watching for those events.
+   * @param settled() is called once the library has been notified of all input.
    */
   constructor({ tls: options, credentials }, ready, settled) {
     this.tls = new Tls(options);
@@ -50,7 +50,7 @@ class Sockets {
     for (const act of postponed) act();
   }
 
-  // ---- Names ----
+  // ---- DNS ----
 
   /** @param found(addresses, why, exists) */
   resolve(name, found) {
@@ -59,7 +59,7 @@ class Sockets {
       return;
     }
     builtins.dns.lookup(name, { all: true }, (error, list) => {
-      if (error) found([], wordsOf(error), error.code !== 'ENOTFOUND');
+      if (error) found([], errorText(error), error.code !== 'ENOTFOUND');
       else found(list.map(({ address }) => address), 'it has no address', true);
     });
   }
@@ -67,16 +67,16 @@ class Sockets {
   // ---- User and password ----
 
   async #fetch(server) {
-    await null; // The library is at work now, and the function of the program may call it.
+    await null; // Let the library return first, because the program's callback may call into it.
     const { user, password, why } = await askFor(this.ask, server);
     this.#secrets.set(server, why === undefined ? { text: `${user}\0${password}\0`, isNew: true } : { why, isNew: true });
   }
 
-  /** For a log-in, which has to go on at once. */
+  /** Returns the cached credentials, because a login cannot wait for the callback. */
   secretOf(server) {
     const secret = this.#secrets.get(server) ?? { why: 'not available yet' };
-    if (!secret.isNew) this.#fetch(server); // It is there when the library tries again.
-    secret.isNew = false; // Two connections may begin at the same time, and log in with it.
+    if (!secret.isNew) this.#fetch(server); // Fetch fresh ones for the library's next attempt.
+    secret.isNew = false; // Keep the entry, because two connections may be logging in at the same time.
     return secret;
   }
 
@@ -91,90 +91,90 @@ class Sockets {
   }
 
   begin(fd, server) {
-    const it = this.#sockets[fd];
-    if (this.#postponed) this.#postponed.push(() => this.#begin(it, server));
-    else this.#begin(it, server);
+    const conn = this.#sockets[fd];
+    if (this.#postponed) this.#postponed.push(() => this.#begin(conn, server));
+    else this.#begin(conn, server);
   }
 
-  #begin(it, server) {
-    const connect = () => { if (this.#sockets[it.fd] === it) this.#connect(it); };
-    // An answer that came too late for one attempt serves the next one.
+  #begin(conn, server) {
+    const connect = () => { if (this.#sockets[conn.fd] === conn) this.#connect(conn); };
+    // Credentials that arrived too late for one attempt are used for the next.
     if (this.ask && !this.#secrets.get(server)?.isNew) this.#fetch(server).then(connect);
     else connect();
   }
 
-  #connect(it) {
-    it.socket = it.raw = outside(net.connect, it.to);
-    it.socket.once('connect', () => {
-      it.connected = true;
-      this.#serve(it);
-      // The library may have begun with TLS, which reads by itself.
-      if (it.socket && !it.handshake) it.socket.on('data', (chunk) => this.#take(it, chunk));
+  #connect(conn) {
+    conn.socket = conn.raw = outside(net.connect, conn.to);
+    conn.socket.once('connect', () => {
+      conn.connected = true;
+      this.#serve(conn);
+      // The library may have started TLS, which then reads from the socket itself.
+      if (conn.socket && !conn.handshake) conn.socket.on('data', (chunk) => this.#take(conn, chunk));
     });
-    this.#listen(it, it.socket);
+    this.#listen(conn, conn.socket);
   }
 
-  #listen(it, socket) {
+  #listen(conn, socket) {
     socket.unref();
     socket.on('error', (error) => {
       const errno = ERRNOS.get(error.code);
-      it.fault ??= { errno: errno ?? -FAILED, text: wordsOf(error), ...(it.isSecure && !errno && failureOf(error)) };
-      this.#serve(it);
+      conn.fault ??= { errno: errno ?? -FAILED, text: errorText(error), ...(conn.isSecure && !errno && failureOf(error)) };
+      this.#serve(conn);
     });
     socket.on('end', () => {
-      it.ended = true;
-      this.#serve(it);
+      conn.ended = true;
+      this.#serve(conn);
     });
     socket.on('close', () => {
-      if (it.socket !== socket) return;
-      it.ended = true;
-      this.#serve(it);
+      if (conn.socket !== socket) return;
+      conn.ended = true;
+      this.#serve(conn);
     });
   }
 
-  #take(it, chunk) {
-    it.chunks.push(chunk);
-    this.#serve(it);
+  #take(conn, chunk) {
+    conn.chunks.push(chunk);
+    this.#serve(conn);
   }
 
-  // What a system would say of it when it polls.
-  #events(it) {
-    return (it.chunks.length > 0 || it.ended || it.fault ? READABLE : 0) | (it.connected || it.fault ? WRITABLE : 0);
+  // Returns the events that poll() would report for the socket.
+  #events(conn) {
+    return (conn.chunks.length > 0 || conn.ended || conn.fault ? READABLE : 0) | (conn.connected || conn.fault ? WRITABLE : 0);
   }
 
-  #serve(it) {
-    const isOpen = () => this.#sockets[it.fd] === it;
+  #serve(conn) {
+    const isOpen = () => this.#sockets[conn.fd] === conn;
     if (!isOpen()) return;
-    this.ready(it.fd, this.#events(it));
-    while (isOpen() && it.chunks.length > 0 && this.ready(it.fd, READABLE));
+    this.ready(conn.fd, this.#events(conn));
+    while (isOpen() && conn.chunks.length > 0 && this.ready(conn.fd, READABLE));
     this.settled();
   }
 
-  /** The library waits for something new; it may be so already. */
+  /** Called when the library starts to watch for other events, which may already be pending. */
   watch(fd, events) {
-    const it = this.#sockets[fd];
-    if ((this.#events(it) & events) !== 0) setImmediate(() => this.#serve(it));
+    const conn = this.#sockets[fd];
+    if ((this.#events(conn) & events) !== 0) setImmediate(() => this.#serve(conn));
   }
 
-  /** @param memory where to. */
+  /** @param memory the destination buffer. */
   read(fd, memory) {
-    const it = this.#sockets[fd];
-    const [chunk] = it.chunks;
-    if (chunk === undefined) return it.fault ? FAILED : it.ended ? 0 : AGAIN;
-    const size = Math.min(memory.length, chunk.length - it.at);
-    memory.set(it.at === 0 && size === chunk.length ? chunk : chunk.subarray(it.at, it.at + size));
-    it.at += size;
-    if (it.at === chunk.length) {
-      it.chunks.shift();
-      it.at = 0;
+    const conn = this.#sockets[fd];
+    const [chunk] = conn.chunks;
+    if (chunk === undefined) return conn.fault ? FAILED : conn.ended ? 0 : AGAIN;
+    const size = Math.min(memory.length, chunk.length - conn.at);
+    memory.set(conn.at === 0 && size === chunk.length ? chunk : chunk.subarray(conn.at, conn.at + size));
+    conn.at += size;
+    if (conn.at === chunk.length) {
+      conn.chunks.shift();
+      conn.at = 0;
     }
     return size;
   }
 
   write(fd, memory) {
-    const it = this.#sockets[fd];
-    if (it.fault || it.ended) return FAILED;
-    it.socket.write(Buffer.from(memory));
+    const conn = this.#sockets[fd];
+    if (conn.fault || conn.ended) return FAILED;
+    conn.socket.write(Buffer.from(memory));
     return 0;
   }
 
@@ -184,22 +184,22 @@ class Sockets {
   resetOnClose(fd) { this.#sockets[fd].resets = true; }
 
   close(fd) {
-    const it = this.#sockets[fd];
-    const { socket, connected, handshake, resets } = it;
+    const conn = this.#sockets[fd];
+    const { socket, connected, handshake, resets } = conn;
     this.#sockets[fd] = undefined;
-    // A server that hangs would hold up the end of a connection that has just begun.
+    // A hung server would delay the graceful close of a connection that is still being set up.
     if (!connected || handshake || resets) {
-      destroy(it);
+      destroy(conn);
       return;
     }
-    // What was written last still leaves.
+    // Flush the buffered data before closing.
     if (socket.writableLength > 0) outside(() => socket.setTimeout(LINGER_MS, () => socket.destroy()));
     socket.destroySoon();
   }
 
-  /** The library has a fault, and reads from them no more. */
+  /** Destroys all sockets after an internal error in the library. */
   end() {
-    for (const it of this.#sockets.splice(0)) if (it) destroy(it);
+    for (const conn of this.#sockets.splice(0)) if (conn) destroy(conn);
   }
 
   // ---- TLS ----
@@ -207,18 +207,18 @@ class Sockets {
   allowTlsHost(fd, host) { (this.#sockets[fd].otherHosts ??= []).push(host); }
 
   startTls(fd, host) {
-    const it = this.#sockets[fd];
-    it.isSecure = it.handshake = true;
-    it.socket = outside(() => this.tls.connect(it.socket, host, it.otherHosts));
-    this.#listen(it, it.socket);
+    const conn = this.#sockets[fd];
+    conn.isSecure = conn.handshake = true;
+    conn.socket = outside(() => this.tls.connect(conn.socket, host, conn.otherHosts));
+    this.#listen(conn, conn.socket);
     // If a write is pending, a failed handshake is reported as EPROTO, without the code of OpenSSL.
-    it.socket.cork();
-    it.socket.once('keylog', () => { it.hasCipher = true; });
-    it.socket.once('secureConnect', () => {
-      it.handshake = false;
-      it.socket.uncork();
+    conn.socket.cork();
+    conn.socket.once('keylog', () => { conn.hasCipher = true; });
+    conn.socket.once('secureConnect', () => {
+      conn.handshake = false;
+      conn.socket.uncork();
     });
-    it.socket.on('data', (chunk) => this.#take(it, chunk));
+    conn.socket.on('data', (chunk) => this.#take(conn, chunk));
   }
 
   tlsFailureOf(fd) {

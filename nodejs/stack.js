@@ -5,10 +5,10 @@
 // JavaScript can only find out by filling the stack, which takes microseconds. A WebAssembly function reserves its whole frame in one
 // step, without writing to it. So the check is a chain of functions with large frames, and takes nanoseconds.
 
-const RESULTS = 1000; // The most that a function may have. They take 8 KB in the frame of its caller.
+const RESULTS = 1000; // The maximum number of results of a function. They take 8 KB in its caller's frame.
 // The library and the functions that it calls need a few KB, but V8 refuses to compile one of those with less than 40 KB left.
 const ENTRY_FRAMES = 8;
-const OPERATION_FRAMES = 2; // In addition.
+const OPERATION_FRAMES = 2; // The margin that checkStack() adds.
 
 const sized = (bytes) => [bytes.length & 0x7f | 0x80, bytes.length >> 7, ...bytes];
 const section = (id, ...bytes) => [id, ...sized(bytes)];
@@ -44,7 +44,9 @@ const operation = chain(OPERATION_FRAMES, entry);
 /** Throws the RangeError of a stack overflow unless there is room for one call into the library. */
 const checkEntry = () => entry(0);
 
-/** The same with room to spare. Call it before an operation changes anything: then none of its calls into the library is refused. */
+/**
+ * Like checkEntry(), with a margin. Call it before an operation changes anything, so that its later checks cannot fail.
+ */
 const checkStack = () => operation(0);
 
 module.exports = { checkEntry, checkStack };

@@ -1,18 +1,18 @@
 'use strict';
-// TLS by Node.js: certificates and keys from the options, and why a connection has failed.
+// TLS through Node.js: loads certificates and keys, and classifies connection failures.
 
 const { crypto: { X509Certificate, createPrivateKey }, net, tls } = require('./builtins.js');
-const { wordsOf } = require('./errors.js');
+const { errorText } = require('./errors.js');
 const { DENIED, isDenied, shownPath } = require('./paths.js');
 const { PemFile } = require('./pem_file.js');
 
 const OPTIONS = { ca: 'tlsCaFile', cert: 'tlsCertFile', key: 'tlsKeyFile' };
 // tls.connect() ignores these when it is given a socket, as it is here.
-const OF_SOCKETS = [
+const SOCKET_OPTIONS = [
   'allowHalfOpen', 'autoSelectFamily', 'autoSelectFamilyAttemptTimeout', 'blockList', 'family', 'fd', 'hints', 'host', 'keepAlive',
   'keepAliveInitialDelay', 'localAddress', 'localPort', 'lookup', 'noDelay', 'onread', 'path', 'port', 'socket', 'timeout',
 ];
-// A wrong type of these would show only when the client connects.
+// These types are checked in advance, because Node.js would reject them only when the client connects.
 const TYPES = { servername: 'string', checkServerIdentity: 'function', minDHSize: 'number' };
 // enum rlk_tls_cause of lib/redis/tls_failure.h.
 const OTHER = 1, NOT_SPOKEN = 2, VERSION = 3, WRONG_NAME = 4, UNKNOWN_CA = 5, SELF_SIGNED = 6, EXPIRED = 7, NOT_YET_VALID = 8;
@@ -23,7 +23,7 @@ const ALERTS = {
 };
 // The prefix in the code of an alert depends on the alert, and on the version of OpenSSL.
 const ALERT_PREFIXES = ['SSLV3_ALERT', 'SSL/TLS_ALERT', 'TLS_ALERT', 'TLSV1_ALERT', 'TLSV13_ALERT', 'TLSV1'];
-// By the code of the error.
+// Maps the error codes of Node.js to causes.
 const CAUSES = new Map([
   ['ERR_SSL_WRONG_VERSION_NUMBER', NOT_SPOKEN],
   ['ERR_SSL_PACKET_LENGTH_TOO_LONG', NOT_SPOKEN],
@@ -39,7 +39,7 @@ const CAUSES = new Map([
 ]);
 const ENCRYPTED_PEM = /^(-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)/m;
 
-const isKey = (text, passphrase) => {
+const keyProblem = (text, passphrase) => {
   try {
     createPrivateKey({ key: text, passphrase });
     return undefined;
@@ -49,7 +49,7 @@ const isKey = (text, passphrase) => {
   }
 };
 
-const isCertificate = (text) => {
+const certificateProblem = (text) => {
   try {
     // X509Certificate also accepts DER, which a secure context ignores.
     return new X509Certificate(text.includes('-----BEGIN ') ? text : '') && undefined;
@@ -75,7 +75,7 @@ class Tls {
     this.#given = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined && value !== null));
   }
 
-  /** @param files by the names of `tls.connect()`. Throws if one of them, or an option, cannot be used. */
+  /** @param files the paths { ca, cert, key }. Throws if a file or an option cannot be used. */
   open(files, fileMax) {
     for (const [name, type] of Object.entries(TYPES)) {
       if (name in this.#given && typeof this.#given[name] !== type) throw new Error(`option tls.${name}: expected a ${type}`);
@@ -101,7 +101,7 @@ class Tls {
 
   /** Which options have no effect although the client uses TLS; undefined if there are none. */
   get warning() {
-    const ignored = OF_SOCKETS.filter((name) => name in this.#given)
+    const ignored = SOCKET_OPTIONS.filter((name) => name in this.#given)
       .map((name) => `option tls.${name} is ignored, because the client opens its own sockets`);
     for (const [name, file] of Object.entries(this.#files)) {
       if (this.#given.secureContext) ignored.push(`${OPTIONS[name]} ${shownPath(file)} is ignored in favor of option tls.secureContext`);
@@ -118,7 +118,7 @@ class Tls {
       try {
         action(name, file);
       } catch (error) {
-        throw new Error(`${OPTIONS[name]}: ${shownPath(file)}: ${isDenied(error) ? DENIED : wordsOf(error)}`);
+        throw new Error(`${OPTIONS[name]}: ${shownPath(file)}: ${isDenied(error) ? DENIED : errorText(error)}`);
       }
     }
   }
@@ -130,7 +130,7 @@ class Tls {
     if (this.#files.ca) options.allowPartialTrustChain ??= true;
     this.#forEachFile((name) => {
       options[name] = this.#contents[name].bytes;
-      const wrong = name === 'key' ? isKey(options.key, options.passphrase) : isCertificate(options[name]);
+      const wrong = name === 'key' ? keyProblem(options.key, options.passphrase) : certificateProblem(options[name]);
       if (wrong) throw new Error(wrong);
     });
     if (this.#files.key && options.cert && !new X509Certificate(options.cert).checkPrivateKey(createPrivateKey(options))) {
@@ -143,12 +143,12 @@ class Tls {
     }
   }
 
-  /** From now on, all goes through TLS. @param otherHosts see host_tls_allow() in lib/wasm/host.h. */
+  /** Starts TLS on a connected socket. @param otherHosts see host_tls_allow() in lib/wasm/host.h. */
   connect(socket, host, otherHosts) {
     const { servername } = this.#given;
     const name = (servername || host).replace(/%.*|\.$/, '');
     const defaults = otherHosts && !servername ? { checkServerIdentity: alsoAccepting(otherHosts) } : {};
-    // The certificate must be for `host`. SNI has no addresses, and an empty servername turns it off.
+    // The certificate must match `host`. SNI does not allow IP addresses, and an empty servername turns it off.
     return tls.connect({ ...defaults, ...this.#last, socket, host: name, servername: servername === '' || net.isIP(name) ? '' : name });
   }
 }
@@ -165,7 +165,7 @@ function failureOf(error) {
   if (error.code === 'UNABLE_TO_GET_ISSUER_CERT') {
     return { cause: UNKNOWN_CA, text: 'the intermediate CA is known, but its root certificate is missing' };
   }
-  return { cause: CAUSES.get(error.code) ?? OTHER, text: error.reason ?? wordsOf(error) };
+  return { cause: CAUSES.get(error.code) ?? OTHER, text: error.reason ?? errorText(error) };
 }
 
 module.exports = { Tls, failureOf };

@@ -6,15 +6,15 @@ const { Client } = require('./client.js');
 const { clearTimeout, commonClock, setImmediate, setTimeout, share } = require('./clock.js');
 const { Described } = require('./credentials.js');
 
-// The library does not report renewals, so each lease that it renews has a timer to look for them. The other thread learns of a renewal
-// within this share of the validity that it knows, or within LOOK_MS if that is longer.
-const LOOK_SHARE = 1 / 8, LOOK_MS = 4;
+// The library does not report renewals, so a timer polls each lease that is being renewed. The main thread learns of a
+// renewal within this fraction of the remaining validity, or within POLL_MIN_MS if that is longer.
+const POLL_FRACTION = 1 / 8, POLL_MIN_MS = 4;
 const NEWER_MS = 2;
 
 const { port, ended, slept } = workerData;
 share(slept);
-const held = new Map(); // Until when, as the other side knows it.
-const renewed = new Map(); // Of the leases with the option renew: the timer, once they are held.
+const held = new Map(); // The expiry time of each lease, as last sent to the main thread.
+const renewed = new Map(); // The leases with the renew option, each with its polling timer once it is held.
 const questions = new Map();
 let last = 0, [sleptBefore] = slept;
 
@@ -27,7 +27,7 @@ function ask(server) {
   });
 }
 
-function tellLease(id, more = {}) {
+function sendLease(id, more = {}) {
   const until = commonClock() + client.validity(id);
   held.set(id, until);
   port.postMessage(['lease', id, { until, ...more }]);
@@ -35,9 +35,9 @@ function tellLease(id, more = {}) {
 
 function report(id, event, why, answer) {
   if ((event === 'acquired' || event === 'extended') && why === undefined) {
-    tellLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.undisclosedToken(id) });
-    if (renewed.has(id)) look(id);
-  } else if (held.has(id) && client.ending(id)) { // Before any event that tells of it.
+    sendLease(id, { fence: client.fence(id), permit: client.permit(id), token: client.undisclosedToken(id) });
+    if (renewed.has(id)) poll(id);
+  } else if (held.has(id) && client.ending(id)) { // Update the cached state before sending the event.
     forget(id);
     port.postMessage(['lease', id, { until: 0, token: undefined, fence: 0, permit: -1, ending: client.ending(id) }]);
   }
@@ -54,20 +54,20 @@ function end() {
   });
 }
 
-function look(id) {
+function poll(id) {
   const time = commonClock(), validity = client.validity(id);
-  if (time + validity > held.get(id) + NEWER_MS) tellLease(id);
+  if (time + validity > held.get(id) + NEWER_MS) sendLease(id);
   clearTimeout(renewed.get(id));
-  // Node.js keeps a list for each duration, so they are powers of two.
-  const pause = 2 ** Math.floor(Math.log2(Math.max(validity * LOOK_SHARE, LOOK_MS)));
-  renewed.set(id, setTimeout(look, pause, id).unref());
+  // Node.js keeps a timer list for each distinct duration, so round to a power of two.
+  const pause = 2 ** Math.floor(Math.log2(Math.max(validity * POLL_FRACTION, POLL_MIN_MS)));
+  renewed.set(id, setTimeout(poll, pause, id).unref());
 }
 
-/** Timers stand still while the computer is suspended, so they are all late afterwards. */
-function lookAfterSuspension() {
+/** Timers stop while the computer is suspended, so they are all late afterwards. */
+function pollAfterSuspension() {
   if (slept[0] === sleptBefore) return;
   [sleptBefore] = slept;
-  for (const [id, timer] of renewed) if (timer) look(id);
+  for (const [id, timer] of renewed) if (timer) poll(id);
 }
 
 function forget(id) {
@@ -78,7 +78,7 @@ function forget(id) {
 
 const options = optionsOf(workerData.options);
 if (options.credentials) options.credentials = ask;
-const client = new Client(workerData.servers, options, report, lookAfterSuspension);
+const client = new Client(workerData.servers, options, report, pollAfterSuspension);
 
 const commands = {
   begin: (id, what, names, lock) => {
@@ -100,7 +100,7 @@ const commands = {
     client.drop(id);
   },
   setNodes: (id, servers, environment) => {
-    process.env = environment; // A thread has a copy, and the program may have changed its own.
+    process.env = environment; // A worker has its own copy of the environment, which may be out of date.
     client.setNodes(id, servers);
   },
 };

@@ -1,6 +1,6 @@
 package core
 
-// core.go needs these two, which Go has since version 1.21.
+// core.go needs these two functions, which are built in only since Go 1.21.
 
 func min[T int | uint64](a, b T) T {
 	if a < b {

@@ -1,5 +1,5 @@
-// Holder has the lock "job" until its input ends. Tests build it where the package has to work: in another module, and in a
-// system without a C compiler.
+// Holder holds the lock "job" until its standard input is closed. Tests build it to check that the package works in
+// another module, and on a system without a C compiler.
 package main
 
 import (
