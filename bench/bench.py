@@ -50,8 +50,8 @@ CONDITIONS = {
     "slow1": "one answers 100 ms late",
     "rtt": "2, 4, 6, 8, 10 ms away",
 }
-# The key of a row, where it is measured, its contender, under which condition, and the numbers of
-# redlock-bench.
+# One measurement: the key of its row, the testbed, the contender, the condition, and the numeric
+# arguments for redlock-bench.
 Block = tuple[tuple[str, ...], Testbed, str, str, dict[str, int]]
 BOTH_AND_PING = ("ours", "floor", "ping")
 COMPARED = ["libredlock", "baseline", "ratio"]
@@ -110,11 +110,11 @@ def load_groups(testbed: Testbed, levels: list[str], *prefix: str) -> list[list[
 
 
 def measure_load(
-    asked: argparse.Namespace, testbed: Testbed, length: Length, levels: list[str]
+    args: argparse.Namespace, testbed: Testbed, length: Length, levels: list[str]
 ) -> Rows:
-    """... and record the figures, and draw them if asked to."""
+    """Measure each level of concurrency, record the figures, and draw a chart for --svg."""
     found = measure(length, load_groups(testbed, levels))
-    length.record(asked.mode, ("in_flight", "client"), found)
+    length.record(args.mode, ("in_flight", "client"), found)
     pairs = {
         f"{length.in_flight(level)} in flight":
             (medians(found[level, "ours"]), medians(found[level, "floor"]))
@@ -125,9 +125,9 @@ def measure_load(
     fewest = min(ours["cycles"] for ours, _ in pairs.values())
     if fewest < ENOUGH_FOR_P99:
         output.note(f"a turn had only {fewest:.0f} acquires; raise --seconds for a reliable p99")
-    if asked.svg:
+    if args.svg:
         pace = f" at {length.rate:,} per second" if length.rate else ""
-        chart.distribution(f"Acquire latency on {len(testbed.nodes)} nodes{pace}", pairs, asked.svg)
+        chart.distribution(f"Acquire latency on {len(testbed.nodes)} nodes{pace}", pairs, args.svg)
     return found
 
 
@@ -135,7 +135,7 @@ def measure_load(
 
 
 def describe(testbed: Testbed, what: str) -> None:
-    """What a reader needs to know in order to compare these figures with others."""
+    """Print the machine and the servers, so that readers can compare the figures with others."""
     info = pathlib.Path("/proc/cpuinfo").read_text()
     name = re.search(r"^model name\s*: (.*)$", info, re.MULTILINE)
     machine: dict[str, Any] = {
@@ -156,11 +156,11 @@ def describe(testbed: Testbed, what: str) -> None:
     )  # fmt: skip
 
 
-def summary(asked: argparse.Namespace, testbed: Testbed) -> None:
-    """The answer to the one question that most people have."""
-    length = Length(asked, 5, 1 if asked.rate else 0.3)
-    levels = asked.in_flight or ["1", "64", "1024"]
-    found = measure_load(asked, testbed, length, levels)
+def summary(args: argparse.Namespace, testbed: Testbed) -> None:
+    """The default mode: a short table of acquire latencies."""
+    length = Length(args, 5, 1 if args.rate else 0.3)
+    levels = args.in_flight or ["1", "64", "1024"]
+    found = measure_load(args, testbed, length, levels)
     rows = []
     for level in levels:
         first = length.in_flight(level)
@@ -193,23 +193,23 @@ def print_load(length: Length, found: Rows, levels: list[str], *prefix: str) -> 
     print_table(*without_empty_columns(["In flight", "Figure", *COMPARED, "PING"], rows))
 
 
-def load(asked: argparse.Namespace, testbed: Testbed) -> None:
-    if asked.condition:
-        conditions(asked, testbed)
+def load(args: argparse.Namespace, testbed: Testbed) -> None:
+    if args.condition:
+        conditions(args, testbed)
         return
-    length, levels = Length(asked, 5, 1), asked.in_flight or ["1", "64", "1024"]
-    print_load(length, measure_load(asked, testbed, length, levels), levels)
+    length, levels = Length(args, 5, 1), args.in_flight or ["1", "64", "1024"]
+    print_load(length, measure_load(args, testbed, length, levels), levels)
     length.print_caption()
 
 
-def picture_path(asked: argparse.Namespace, name: str) -> pathlib.Path:
-    """A quick run leaves the pictures of the manual alone."""
-    return (BUILD / "bench" if asked.quick else ROOT / "docs/pictures") / name
+def picture_path(args: argparse.Namespace, name: str) -> pathlib.Path:
+    """Return where to write a chart. A quick run does not overwrite those of the manual."""
+    return (BUILD / "bench" if args.quick else ROOT / "docs/pictures") / name
 
 
-def latency(asked: argparse.Namespace, testbed: Testbed) -> None:
+def latency(args: argparse.Namespace, testbed: Testbed) -> None:
     """The table of load for servers with and without persistence, and the chart of the README."""
-    length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64", "1024"]
+    length, levels = Length(args, 9, 1), args.in_flight or ["1", "64", "1024"]
     with local_testbed(durable=True) as durable:
         testbeds = {"appendfsync always": durable, "in memory": testbed}
         groups = [
@@ -227,11 +227,11 @@ def latency(asked: argparse.Namespace, testbed: Testbed) -> None:
         for name in testbeds
     }
     title = f"Acquire latency on five local servers with {levels[0]} in flight"
-    chart.distribution(title, pairs, picture_path(asked, "latency.svg"))
+    chart.distribution(title, pairs, picture_path(args, "latency.svg"))
 
 
 def count_instructions(found: Rows) -> None:
-    """Add them to the rows of tls(). The count does not need rounds."""
+    """Add instruction counts to the rows of tls(). They do not vary, so one run is enough."""
     if not shutil.which("valgrind"):
         output.note("instructions are not counted because valgrind is not installed")
         return
@@ -242,9 +242,9 @@ def count_instructions(found: Rows) -> None:
             add(found, (level, connection), {"instructions_per_cycle": count})
 
 
-def tls(asked: argparse.Namespace, testbed: Testbed) -> None:
+def tls(args: argparse.Namespace, testbed: Testbed) -> None:
     """libredlock on the TLS ports and on the plain ports of the same servers."""
-    length, levels = Length(asked, 9, 1), asked.in_flight or ["1", "64"]
+    length, levels = Length(args, 9, 1), args.in_flight or ["1", "64"]
     urls, env = add_tls_ports(testbed.servers)
     testbeds = {"tls": Testbed(urls, testbed.servers, env=env), "plain": testbed}
     found = measure(length, [
@@ -252,7 +252,7 @@ def tls(asked: argparse.Namespace, testbed: Testbed) -> None:
          for name, each in testbeds.items()]
         for level in levels
     ])  # fmt: skip
-    if not asked.quick and not asked.rate:
+    if not args.quick and not args.rate:
         count_instructions(found)
     length.record("tls", ("in_flight", "connection"), found)
     rows = []
@@ -267,9 +267,9 @@ def tls(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
-def conditions(asked: argparse.Namespace, testbed: Testbed) -> None:
-    length, names = Length(asked, 15, 0.5), asked.condition or list(CONDITIONS)
-    level = {"in_flight": int((asked.in_flight or ["1"])[0])}
+def conditions(args: argparse.Namespace, testbed: Testbed) -> None:
+    length, names = Length(args, 15, 0.5), args.condition or list(CONDITIONS)
+    level = {"in_flight": int((args.in_flight or ["1"])[0])}
     found = measure(length, [
         [((name, who), testbed, who, name, level) for who in ("floor", "ours")] for name in names
     ])  # fmt: skip
@@ -284,10 +284,11 @@ def conditions(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
-def steps(asked: argparse.Namespace, testbed: Testbed) -> None:
-    """Nothing hands over sooner than a PING within a client, or than a release and an acquire."""
-    length = Length(asked, 5, 0.4)
-    names = asked.condition or ["healthy", *(["hung1", "rtt"] if testbed.servers else [])]
+def steps(args: argparse.Namespace, testbed: Testbed) -> None:
+    """Measure renewals and handovers. The baseline for a handover is a PING within a client, and a
+    release followed by an acquire between processes."""
+    length = Length(args, 5, 0.4)
+    names = args.condition or ["healthy", *(["hung1", "rtt"] if testbed.servers else [])]
     pair = {"processes": 2, "waiters": 2, "hold_ms": 10, "think_min_ms": 0, "think_max_ms": 5}
     whos = ["extend-floor", "extend", "ping", "handover", "floor", "contend"]
     found = measure(length, [
@@ -316,23 +317,23 @@ def steps(asked: argparse.Namespace, testbed: Testbed) -> None:
 
 
 def possible_handovers(waiters: int) -> float:
-    """In a second, if handing over took no time: each waiter thinks, and gets the resource as soon
-    as it is free, in the order of asking, for the time that redlock-bench has for that."""
-    dice, free_ms, count = random.Random(1), 0.0, 20000
-    asks_ms = [dice.uniform(10, 30) for _ in range(waiters)]
+    """Simulate the handovers per second if they took no time. As in redlock-bench, each waiter
+    holds the lock for 1 ms and asks again after 10 to 30 ms. Waiters are served in order."""
+    rng, free_ms, count = random.Random(1), 0.0, 20000
+    asks_ms = [rng.uniform(10, 30) for _ in range(waiters)]
     heapq.heapify(asks_ms)
     for _ in range(count):
         free_ms = max(free_ms, asks_ms[0]) + 1
-        heapq.heapreplace(asks_ms, free_ms + dice.uniform(10, 30))
+        heapq.heapreplace(asks_ms, free_ms + rng.uniform(10, 30))
     return 1000 * count / free_ms
 
 
-def contend(asked: argparse.Namespace, testbed: Testbed) -> None:
-    length = Length(asked, 5, 1)
+def contend(args: argparse.Namespace, testbed: Testbed) -> None:
+    length = Length(args, 5, 1)
     places = [
         (one, other)
-        for one in asked.processes or ["1", "4", "8"]
-        for other in asked.waiters or ["8", "32", "128"]
+        for one in args.processes or ["1", "4", "8"]
+        for other in args.waiters or ["8", "32", "128"]
     ]
     found = measure(length, [
         [((*place, who), testbed, who, "healthy",
@@ -355,15 +356,15 @@ def contend(asked: argparse.Namespace, testbed: Testbed) -> None:
     heading = ["Processes", "Waiters", "handovers/s", "polling", "ideal", "wait p99", "polling"]
     print_table(*without_empty_columns([*heading, "fairness", "commands", "polling"], rows))
     length.print_caption()
-    if asked.mode == "contend":  # The report has a separate section for these tables.
-        saturation(asked, testbed)
+    if args.mode == "contend":  # The report has a separate section for these tables.
+        saturation(args, testbed)
 
 
-def growth(asked: argparse.Namespace, testbed: Testbed) -> None:
-    length = Length(asked, 5, 0.5)
-    usual = ["10", "1000"] if asked.quick else ["10", "1000", "10000", "100000"]
-    levels = asked.in_flight or usual
-    work = {"in_flight": 64, "cycles": asked.cycles or 1000}
+def growth(args: argparse.Namespace, testbed: Testbed) -> None:
+    length = Length(args, 5, 0.5)
+    usual = ["10", "1000"] if args.quick else ["10", "1000", "10000", "100000"]
+    levels = args.in_flight or usual
+    work = {"in_flight": 64, "cycles": args.cycles or 1000}
     found = measure(length, [
         [((level, who), testbed, who, "healthy", {**work, "others": int(level)})
          for who in ("floor", "ours", "held", "waiting", "idle")]
@@ -388,14 +389,14 @@ def growth(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
-def peers(asked: argparse.Namespace, testbed: Testbed) -> None:
-    libraries(asked, testbed)
-    if asked.mode == "peers":  # The report has a separate section for this table.
-        etcd(asked, testbed)
+def peers(args: argparse.Namespace, testbed: Testbed) -> None:
+    libraries(args, testbed)
+    if args.mode == "peers":  # The report has a separate section for this table.
+        etcd(args, testbed)
 
 
-def picture(asked: argparse.Namespace, _testbed: Testbed) -> None:
-    outage_timeline.draw(2 if asked.quick else 10, picture_path(asked, "timeline.svg"))
+def picture(args: argparse.Namespace, _testbed: Testbed) -> None:
+    outage_timeline.draw(2 if args.quick else 10, picture_path(args, "timeline.svg"))
 
 
 # ---- The command line ----------------------------------------------------------------------------
@@ -413,43 +414,43 @@ MODES = {
 GROUP_MODES = {each.__name__: each for each in (groups, shards, failover, traffic, resharding)}
 
 
-def open_testbed(asked: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:
-    if asked.nodes is not None:
-        return contextlib.nullcontext(given_testbed(asked.nodes))
-    if asked.cluster:
+def open_testbed(args: argparse.Namespace) -> contextlib.AbstractContextManager[Testbed]:
+    if args.nodes is not None:
+        return contextlib.nullcontext(given_testbed(args.nodes))
+    if args.cluster:
         return contextlib.nullcontext(Testbed(CLUSTER, what="in the compose cluster"))
     return local_testbed()
 
 
-def run(asked: argparse.Namespace) -> None:
-    if asked.mode in GROUP_MODES:
+def run(args: argparse.Namespace) -> None:
+    if args.mode in GROUP_MODES:
         with local_testbed() as testbed:  # Only to learn the version of the servers.
             describe(testbed, "on this machine, without persistence")
         output.document["servers"] = []
-        GROUP_MODES[asked.mode](asked)
+        GROUP_MODES[args.mode](args)
         return
-    with open_testbed(asked) as testbed:
+    with open_testbed(args) as testbed:
         describe(testbed, f"{len(testbed.nodes)} {testbed.what}")
-        if asked.mode != "report":
-            MODES[asked.mode](asked, testbed)
+        if args.mode != "report":
+            MODES[args.mode](args, testbed)
             return
-        for name in asked.tables or TABLES:
+        for name in args.tables or TABLES:
             print(f"## {name}\n")
-            TABLES[name](asked, testbed)
+            TABLES[name](args, testbed)
             sys.stdout.flush()
 
 
 def main() -> None:
-    asked = command_line.parse([*MODES, *GROUP_MODES], TABLES, CONDITIONS)
+    args = command_line.parse([*MODES, *GROUP_MODES], TABLES, CONDITIONS)
     try:
-        with contextlib.redirect_stdout(io.StringIO() if asked.json else sys.stdout):
-            run(asked)
+        with contextlib.redirect_stdout(io.StringIO() if args.json else sys.stdout):
+            run(args)
     except Failure as failure:
         output.erase_progress()
         sys.exit(f"error: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)
-    if asked.json:
+    if args.json:
         print(json.dumps(output.document, indent=2))
 
 

@@ -56,18 +56,18 @@ def distribution(title: str, pairs: dict[str, tuple[Figures, Figures]], path: pa
     """Acquire latency by percentile. Each pair has the figures of libredlock and of the baseline,
     which may be empty."""
     script, plots, latencies_us = "", list[str](), list[float]()
-    for place, (name, pair) in enumerate(pairs.items()):
-        colour = COLOURS[place % len(COLOURS)]
-        for client, look, figures in zip(("libredlock", "baseline"), ("lw 3", "lw 1.5 dt 2"), pair):
+    for index, (name, pair) in enumerate(pairs.items()):
+        colour = COLOURS[index % len(COLOURS)]
+        for client, pen, figures in zip(("libredlock", "baseline"), ("lw 3", "lw 1.5 dt 2"), pair):
             curve, data = points(figures), f"$d{len(plots)}"
             if curve:
                 latencies_us += [latency for _, latency in curve]
                 script += f"{data} << END\n" + "".join(f"{x} {y}\n" for x, y in curve) + "END\n"
-                plots.append(f'{data} with lines {look} lc rgb "{colour}" title "{client}, {name}"')
+                plots.append(f'{data} with lines {pen} lc rgb "{colour}" title "{client}, {name}"')
     ranks = ", ".join(f'"p{rank}" {nines(rank)}' for rank in (10, 50, 75, 90, 95, 99, 99.9))
     script += f'set title "{title}, by percentile"\nset xtics ({ranks})\n'
     script += latency_axis(latencies_us)
-    rows = 2 * math.ceil(len(pairs) / 3)  # Of the legend, which has room for three columns.
+    rows = 2 * math.ceil(len(pairs) / 3)  # The legend has at most three columns.
     script += f"set xrange [0:3]\nset rmargin 4\nset bmargin {3 + 1.25 * rows}\n"
     script += f"set key vertical maxrows {rows} spacing 1.2\n"
     render(f"{script}plot {', '.join(plots)}\n", 330 + 25 * rows, path)

@@ -1,4 +1,4 @@
-"""The options of ./dev bench. No error message here repeats a word that could hold a password."""
+"""The options of ./dev bench. Errors never quote an argument that could contain a password."""
 
 import argparse
 import os
@@ -44,7 +44,7 @@ def numbers(text: str) -> list[str]:
 
 
 def split_nodes(words: list[str]) -> tuple[str | None, list[str]]:
-    """The text of --nodes, and the other words. An unquoted list arrives as several words."""
+    """Separate the value of --nodes from the other arguments. If unquoted, it may span several."""
     nodes: list[str] = []
     others: list[str] = []
     within = False
@@ -104,11 +104,11 @@ def make_parser(modes: Collection[str], tables: Collection[str],
     return parser
 
 
-def chart_problem(asked: argparse.Namespace) -> str | None:
-    """Found before the measurement, so that none is wasted."""
-    if asked.mode not in ("summary", "load") or asked.condition:
+def chart_problem(args: argparse.Namespace) -> str | None:
+    """Return why --svg would fail, or None, so that no measurement is wasted."""
+    if args.mode not in ("summary", "load") or args.condition:
         return "--svg works with the modes summary and load, without --condition"
-    if asked.svg.is_dir() or not os.access(asked.svg.parent, os.W_OK):
+    if args.svg.is_dir() or not os.access(args.svg.parent, os.W_OK):
         return "--svg: expected the name of a file in a directory that you can write to"
     return None if shutil.which("gnuplot") else "--svg needs gnuplot"
 
@@ -122,31 +122,32 @@ def parse(modes: Collection[str], tables: Collection[str],
             parser.error("the URLs of servers must follow --nodes")
 
     def refuse_stray_word(message: str) -> None:
-        """A password with a space in it, unquoted, falls apart into words that argparse quotes."""
+        """An unquoted password with a space becomes several arguments, which argparse would
+        show."""
         if nodes is not None and re.search("invalid choice|unrecognized arguments", message):
             message = "an argument is not understood; put the list of --nodes in quotes, see --help"
         argparse.ArgumentParser.error(parser, message)
 
     setattr(parser, "error", refuse_stray_word)
-    asked = parser.parse_intermixed_args(words)
-    asked.nodes = nodes
-    if asked.tables and (asked.mode != "report" or not set(asked.tables) <= set(tables)):
+    args = parser.parse_intermixed_args(words)
+    args.nodes = nodes
+    if args.tables and (args.mode != "report" or not set(args.tables) <= set(tables)):
         parser.error(f"only the report mode accepts table names: {', '.join(tables)}")
-    if not set(asked.condition or []) <= set(conditions):
+    if not set(args.condition or []) <= set(conditions):
         parser.error(f"the conditions are {', '.join(conditions)}")
-    if asked.cluster and nodes is not None:
+    if args.cluster and nodes is not None:
         parser.error("choose either --cluster or --nodes")
-    if (asked.cluster or nodes is not None) and (asked.condition or asked.mode == "report"):
+    if (args.cluster or nodes is not None) and (args.condition or args.mode == "report"):
         parser.error("report and --condition stop and kill servers, so they start their own")
-    if (asked.cluster or nodes is not None) and asked.mode == "tls":
+    if (args.cluster or nodes is not None) and args.mode == "tls":
         parser.error("tls starts its own servers; to measure yours over TLS, leave out the mode "
                      "and give --nodes their rediss:// URLs")  # fmt: skip
-    if (asked.cluster or nodes is not None) and asked.mode in GROUP_MODES:
-        parser.error(f"{asked.mode} starts its own servers; to measure yours, leave out the mode")
-    if asked.rate and asked.mode not in RATE_MODES:
+    if (args.cluster or nodes is not None) and args.mode in GROUP_MODES:
+        parser.error(f"{args.mode} starts its own servers; to measure yours, leave out the mode")
+    if args.rate and args.mode not in RATE_MODES:
         parser.error(f"--rate works with the modes {', '.join(RATE_MODES)}")
-    if asked.rate and not asked.in_flight:
-        asked.in_flight = [RATE_IN_FLIGHT]
-    if asked.svg and (problem := chart_problem(asked)):
+    if args.rate and not args.in_flight:
+        args.in_flight = [RATE_IN_FLIGHT]
+    if args.svg and (problem := chart_problem(args)):
         parser.error(problem)
-    return asked
+    return args

@@ -1,4 +1,4 @@
-"""The table about etcd's lock beside libredlock, with equal durability and network delay."""
+"""Compares etcd's lock with libredlock, with equal durability and network delay."""
 
 import argparse
 import shutil
@@ -58,15 +58,15 @@ def print_rows(found: Rows) -> None:
     print_table(HEADING, rows)
 
 
-def etcd(asked: argparse.Namespace, testbed: Testbed) -> None:
+def etcd(args: argparse.Namespace, testbed: Testbed) -> None:
     if why := obstacle(testbed):
         note(f"etcd is left out: {why}")
         return
-    length = Length(asked, 5, 1)
+    length = Length(args, 5, 1)
     found: Rows = {}
     try:
         for round_trip_ms in ROUND_TRIPS_MS:
-            version = measure(found, length, asked.in_flight or ["1", "64"], round_trip_ms)
+            version = measure(found, length, args.in_flight or ["1", "64"], round_trip_ms)
     except Failure as failure:  # The tables before this one have taken minutes, and are kept.
         note(f"etcd is left out: {failure}")
         return

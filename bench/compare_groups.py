@@ -31,9 +31,9 @@ def testbed_of(group: Any, url: str) -> Testbed:
     return Testbed([], env={**os.environ, "REDLOCK_NODES": nodes, "REDLOCK_CONFIG": str(settings)})
 
 
-def groups(asked: argparse.Namespace) -> None:
+def groups(args: argparse.Namespace) -> None:
     """A turn is as long as the interval between two polls of the witnesses, so it includes one."""
-    length, levels = Length(asked, 21, 1), asked.in_flight or ["1"]
+    length, levels = Length(args, 21, 1), args.in_flight or ["1"]
     found: Rows = {}
     with start_sentinels() as sentinels, start_cluster(3, 1) as cluster:
         kinds = {"Sentinel": sentinels, "Cluster": cluster}
@@ -54,7 +54,7 @@ def groups(asked: argparse.Namespace) -> None:
 
 
 def client_of(name: str) -> int:
-    """As in examples/shards.c."""
+    """Return the index of the client that examples/shards.c uses for this name."""
     value = 2166136261
     for byte in name.encode():
         value = (value ^ byte) * 16777619 % 2**32
@@ -79,9 +79,9 @@ def run_example(cluster: Any) -> Figures:
     }
 
 
-def shards(asked: argparse.Namespace) -> None:
+def shards(args: argparse.Namespace) -> None:
     """examples/shards.c locks the same names on Clusters of several sizes."""
-    length = Length(asked, 9, 0)
+    length = Length(args, 9, 0)
     found: Rows = {}
     with contextlib.ExitStack() as stack:
         clusters = {size: stack.enter_context(start_cluster(int(size), 0)) for size in SHARDS}

@@ -1,4 +1,4 @@
-"""The tables about other lock libraries, and ours in Node.js and Go, beside the library in C."""
+"""Compares other lock libraries, and the Node.js and Go packages, with the C library."""
 
 import argparse
 import functools
@@ -19,9 +19,10 @@ from testbed import BENCH, BUILD, PEERS, Figures, Testbed, have_peers, hosts, pl
 
 SCRIPTS = pathlib.Path(__file__).resolve().parent / "nodejs"
 CYCLES, CONTENDED_LOCK = str(SCRIPTS / "cycles.js"), str(SCRIPTS / "contended_lock.js")
-# Node.js compiles while it runs. So much longer than a block it does that before.
+# Node.js warms up its JIT compiler for this multiple of the measured time.
 WARM_UP = 5
-# Of redlock-bench, nodejs/libraries.js, and go/. Those that are made for one node get one.
+# The contenders in redlock-bench, nodejs/libraries.js and go/, with their titles. Libraries that
+# are designed for a single server are measured on one.
 C = {"floor": "baseline", "ours": "libredlock"}
 NODEJS = {
     "libredlock": "libredlock in Node.js",
@@ -42,10 +43,10 @@ FIGURES: dict[str, Form] = {
     "client_cpu_us_per_cycle": micros,
     "rss_mib": unit("MiB"),
 }
-# Those without a way to wait for a lock.
-IMPATIENT = "baseline", "node-redis"
+# The contenders that cannot wait for a lock.
+CANNOT_WAIT = "baseline", "node-redis"
 WAITERS = 10000
-# In which part of the measurement, and its name there.
+# For each column: the part of the measurement, the name of the figure, and its format.
 PROGRAMS: dict[str, tuple[str, str, Form]] = {
     "first lock after": ("alone", "first_us", micros),
     "memory": ("alone", "memory_mib", unit("MiB")),
@@ -58,13 +59,13 @@ PROGRAMS: dict[str, tuple[str, str, Form]] = {
 # The number of busy goroutines and the TTL in seconds; and what the goroutines do.
 BUSY_LOADS = ("50", "1"), ("200", "3")
 BUSY_WORK: dict[str, list[str]] = {"compute": [], "allocate": ["-allocate"]}
-# A testbed, what is said about it, and those that are measured there.
+# Each entry has a testbed, a suffix for the titles, and the contenders to measure on it.
 Fields = list[tuple[Testbed, str, dict[str, str]]]
 
 
 @functools.cache
 def scripts() -> list[str]:
-    """Those of nodejs/libraries.js that this machine has; it tells what the others lack."""
+    """Return the libraries of nodejs/libraries.js that are installed."""
     if not shutil.which("node"):
         note("Node.js is left out because it is not installed")
         return []
@@ -99,7 +100,7 @@ def hold(testbed: Testbed, who: str, waiters: int, seconds: float) -> Figures:
 
 
 def hand_over(testbed: Testbed, who: str, processes: int, seconds: float) -> Figures:
-    """Between two workers. Those in C do as in contended_lock.js."""
+    """Measure handovers between two workers. Those in C use the timing of contended_lock.js."""
     if who in C:
         return testbed.play(
             "contend", processes=processes, ms=int(1000 * seconds),
@@ -117,28 +118,28 @@ def hand_over(testbed: Testbed, who: str, processes: int, seconds: float) -> Fig
 def play_program(testbed: Testbed, who: str, part: str, waiters: int, seconds: float) -> Figures:
     if part == "alone":
         return hold(testbed, who, 0, 0)
-    if who in IMPATIENT:
+    if who in CANNOT_WAIT:
         return {}
     if part == "crowd":
         return hold(testbed, who, waiters, seconds)
     return hand_over(testbed, who, 1 if part == "one process" else 2, seconds)
 
 
-def programs(asked: argparse.Namespace, fields: Fields) -> None:
-    """What does not depend on how many cycles are in flight."""
-    length = Length(asked, 5, 1)
-    waiters = int(asked.waiters[0]) if asked.waiters else 50 if asked.quick else WAITERS
+def programs(args: argparse.Namespace, fields: Fields) -> None:
+    """Print the table of startup time, memory, handovers and the cost of waiting."""
+    length = Length(args, 5, 1)
+    waiters = int(args.waiters[0]) if args.waiters else 50 if args.quick else WAITERS
     found: Rows = {}
     contenders = [
-        (some, who, title + words)
-        for some, words, titles in fields
+        (testbed, who, title + words)
+        for testbed, words, titles in fields
         for who, title in titles.items()
         if who != "floor"
     ]
     parts = dict.fromkeys(part for part, *_ in PROGRAMS.values())
     groups = [[(part, *contender) for contender in contenders] for part in parts]
-    for part, some, who, title in in_turns(length, groups):
-        add(found, (title, part), play_program(some, who, part, waiters, length.seconds))
+    for part, testbed, who, title in in_turns(length, groups):
+        add(found, (title, part), play_program(testbed, who, part, waiters, length.seconds))
     length.record("programs", ("client", "part"), found)
     rows = [
         [title, *(cell(found[title, part][name], form) for part, name, form in PROGRAMS.values())]
@@ -147,18 +148,18 @@ def programs(asked: argparse.Namespace, fields: Fields) -> None:
     print_table(["Program", *PROGRAMS], rows)
 
 
-def busy(asked: argparse.Namespace, testbed: Testbed) -> None:
+def busy(args: argparse.Namespace, testbed: Testbed) -> None:
     """How many leases the Go package loses while goroutines keep two processors busy."""
     if not have_peers():
         return
-    length = Length(asked, 4, 6)
+    length = Length(args, 4, 6)
     cases = [(*load, work) for load in BUSY_LOADS for work in BUSY_WORK]
     found: Rows = {}
     for case in in_turns(length, [cases]):
         goroutines, lease, work = case
         words = ["-busy", goroutines, "-lease", f"{lease}s", "-measured", f"{length.seconds}s"]
-        told = play_peer("redlock", testbed.urls, {}, *words, *BUSY_WORK[work])
-        add(found, case, told["figures"])
+        result = play_peer("redlock", testbed.urls, {}, *words, *BUSY_WORK[work])
+        add(found, case, result["figures"])
     length.record("busy", ("goroutines", "lease_s", "work"), found)
     rows = [
         [*case, *(whole(sum(filter(None, row[name]))) for name in ("leases", "at_risk", "lost"))]
@@ -174,11 +175,10 @@ def cycle_cells(row: dict[str, Series], ours: dict[str, Series]) -> list[str]:
     return [with_ratio(row["acquire_p50_us"], ours["acquire_p50_us"]), *cells[1:]]
 
 
-def libraries(asked: argparse.Namespace, testbed: Testbed) -> None:
-    """Five nodes for those that implement Redlock, one for the one that is made for it.
-
-    --in-flight without --waiters asks for the first table alone."""
-    length, levels = Length(asked, 5, 0.4), asked.in_flight or ["1", "64"]
+def libraries(args: argparse.Namespace, testbed: Testbed) -> None:
+    """Measure the Redlock libraries on all nodes, and the single-server library on one. With
+    --in-flight but no --waiters, only the first table is printed."""
+    length, levels = Length(args, 5, 0.4), args.in_flight or ["1", "64"]
     in_c = {who: title for who, title in C.items() if testbed.can_run(who)}
     others = testbed.suits_other_libraries()
     nodejs = {name: title for name, title in NODEJS.items() if others and name in scripts()}
@@ -189,14 +189,14 @@ def libraries(asked: argparse.Namespace, testbed: Testbed) -> None:
     found: Rows = {}
     versions: dict[str, str] = {}
     groups = [
-        [(some, level, who, title + words) for who, title in titles.items()]
+        [(target, level, who, title + words) for who, title in titles.items()]
         for level in levels
-        for some, words, titles in fields
+        for target, words, titles in fields
     ]
-    for some, level, who, title in in_turns(length, groups):
-        told = play(some, who, level, length.seconds)
-        versions |= told.get("versions", {})
-        add(found, (level, title), told["figures"])
+    for target, level, who, title in in_turns(length, groups):
+        result = play(target, who, level, length.seconds)
+        versions |= result.get("versions", {})
+        add(found, (level, title), result["figures"])
     length.record("peers", ("in_flight", "client"), found)
     rows = []
     for level in levels:
@@ -209,9 +209,9 @@ def libraries(asked: argparse.Namespace, testbed: Testbed) -> None:
     heading = ["In flight", "Client", "acquire p50", "p99", "cycles/s"]
     print_table([*heading, "client CPU", "memory"], rows)
     print("\nIn parentheses: the ratio to libredlock in C on the same servers.\n", flush=True)
-    if asked.waiters or not asked.in_flight:
-        programs(asked, fields)
-    # "go go1.26", it would be.
+    if args.waiters or not args.in_flight:
+        programs(args, fields)
+    # Avoid printing "go go1.26".
     built = [f"{name} {each}".removeprefix("go ") for name, each in versions.items()]
     if built:
         print(f"\nBuilt on {', '.join(built)}.".replace("github.com/", ""))

@@ -1,4 +1,4 @@
-"""Tables about the Python package, beside redis-py's Lock, which is for one server."""
+"""Compares the Python package with redis-py's Lock, which uses a single server."""
 
 import argparse
 import functools
@@ -19,14 +19,14 @@ from common import PATIENCE_S  # noqa: E402
 
 VERSIONS = """import platform, redis
 print(f"redis-py {redis.__version__}, Python {platform.python_version()}.")"""
-# The style of python/cycles.py, and how many cycles at once.
+# The arguments of python/cycles.py: the style, and the number of concurrent cycles.
 STYLES = {
     "one thread": ("threads", "1"),
     "64 threads": ("threads", "64"),
     "asyncio, one task": ("asyncio", "1"),
     "asyncio, 64 tasks": ("asyncio", "64"),
 }
-# The library and the style of python/many_waiters.py, and how many wait.
+# The arguments of python/many_waiters.py: the library, the style and the number of waiters.
 WAITER_SETS = {
     "redis-py, asyncio": ("redis-py", "asyncio", "5000"),
     "libredlock, asyncio": ("redlock", "asyncio", "5000"),
@@ -46,7 +46,7 @@ WAITING: dict[str, tuple[str, Form]] = {
 
 @functools.cache
 def python_with(module: str) -> str | None:
-    """A distribution's package is for its own Python, which need not be the first one in PATH."""
+    """Find an interpreter that has the module. Distribution packages need /usr/bin/python3."""
     for python in (sys.executable, "/usr/bin/python3"):
         if subprocess.run([python, "-c", f"import {module}"], capture_output=True).returncode == 0:
             return python
@@ -55,18 +55,18 @@ def python_with(module: str) -> str | None:
 
 
 def play(rows: Rows, key: tuple[str, ...], python: str | None, program: str, *words: str) -> None:
-    """With the package and the library of this tree, if the environment names no other ones."""
+    """Run a program with this tree's package and library, unless the environment overrides them."""
     env = {"REDLOCK_LIBRARY": str(BUILD / "lib/libredlock.so.0"), **os.environ}
     env["PYTHONPATH"] = os.pathsep.join(filter(None, [env.get("PYTHONPATH"), str(ROOT / "python")]))
     if python:
         add(rows, key, converse([python, str(PROGRAMS / program), *words], {}, env=env)["figures"])
 
 
-def python(asked: argparse.Namespace, testbed: Testbed) -> None:
-    if asked.waiting:
-        waiting(asked, testbed)
+def python(args: argparse.Namespace, testbed: Testbed) -> None:
+    if args.waiting:
+        waiting(args, testbed)
         return
-    length = Length(asked, 9, 1)
+    length = Length(args, 9, 1)
     found: Rows = {}
     contenders = [("redlock", len(testbed.nodes))]
     with_redis_py = None
@@ -98,13 +98,13 @@ def python(asked: argparse.Namespace, testbed: Testbed) -> None:
     length.print_caption()
 
 
-def waiting(asked: argparse.Namespace, testbed: Testbed) -> None:
-    length = Length(asked, 3, 5)
+def waiting(args: argparse.Namespace, testbed: Testbed) -> None:
+    length = Length(args, 3, 5)
     found: Rows = {}
     seconds = str(length.seconds)
     sizes = {name: size for name, (*_, size) in WAITER_SETS.items()}
-    if asked.waiters or asked.quick:
-        sizes = dict.fromkeys(WAITER_SETS, asked.waiters[0] if asked.waiters else "50")
+    if args.waiters or args.quick:
+        sizes = dict.fromkeys(WAITER_SETS, args.waiters[0] if args.waiters else "50")
     for name in in_turns(length, [list(WAITER_SETS)]):
         library, style, _ = WAITER_SETS[name]
         if library == "redis-py" and not testbed.suits_other_libraries():

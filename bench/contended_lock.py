@@ -1,4 +1,4 @@
-"""Programs with a lock that many want, as they look from outside, whatever they are written in."""
+"""Measures programs that compete for a lock. It observes them from outside, in any language."""
 
 import bisect
 import concurrent.futures
@@ -14,14 +14,14 @@ from collections.abc import Callable
 
 from testbed import Figures, converse
 
-PATIENCE_S = 60  # For a process that does not begin.
+PATIENCE_S = 60  # How long to wait for all processes to become ready.
 # When a worker asked for the lock, had it, and released it, in µs. If it never got the lock:
 # when it asked, when it gave up, and 0.
 Turn = tuple[int, int, int]
 
 
 class Process:
-    """What the kernel says about it."""
+    """Reads the resource usage of a process from /proc."""
 
     def __init__(self, number: int) -> None:
         self.folder = pathlib.Path(f"/proc/{number}")
@@ -39,8 +39,8 @@ class Process:
 
 
 def hold(command: list[str], seconds: float) -> Figures:
-    """The program has its first lock, and says so. Then others of its own wait for it, if at all:
-    they are watched for so long, after twice that time to begin."""
+    """Measure a program that prints "held" once it has its first lock, and may then start waiters.
+    Its CPU use is sampled for `seconds`, after twice that time for the waiters to settle."""
     begin_s = time.monotonic()
     with subprocess.Popen(command, text=True, stdout=subprocess.PIPE) as running:
         assert running.stdout
@@ -67,9 +67,9 @@ def hand_overs_us(turns: list[Turn]) -> list[int]:
     releases = [released for _, _, released in turns]
     took = []
     for asked, acquired, _ in turns:
-        place = bisect.bisect(releases, asked)
-        if releases[place] <= acquired:
-            took.append(acquired - releases[place])
+        index = bisect.bisect(releases, asked)
+        if releases[index] <= acquired:
+            took.append(acquired - releases[index])
     return took
 
 
@@ -91,6 +91,6 @@ def take_turns(
 
 
 def compete(command: list[str], processes: int) -> Figures:
-    """The median of all processes together; there is none if no worker had to wait."""
+    """Return the median handover time across all processes, or nothing if no worker had to wait."""
     took = hand_overs_us([turn for turn in take_turns(command, processes) if turn[2]])
     return {"handover_p50_us": statistics.median(took)} if took else {}

@@ -30,18 +30,18 @@ def url(port: int) -> str:
 
 
 class Member:
-    def __init__(self, folder: str, place: int, ports: list[int], advertised: list[int]) -> None:
+    def __init__(self, folder: str, index: int, ports: list[int], advertised: list[int]) -> None:
         """Both lists have the client ports of all members, followed by their peer ports."""
-        self.port, self.address = ports[place], f"127.0.0.1:{advertised[place]}"
-        self.log = pathlib.Path(folder, f"{place}.log")
+        self.port, self.address = ports[index], f"127.0.0.1:{advertised[index]}"
+        self.log = pathlib.Path(folder, f"{index}.log")
         peers = [url(port) for port in advertised[NODES:]]
         options = {
-            "name": place,
-            "data-dir": f"{folder}/{place}",
+            "name": index,
+            "data-dir": f"{folder}/{index}",
             "listen-client-urls": url(self.port),
-            "advertise-client-urls": url(advertised[place]),
-            "listen-peer-urls": url(ports[NODES + place]),
-            "initial-advertise-peer-urls": peers[place],
+            "advertise-client-urls": url(advertised[index]),
+            "listen-peer-urls": url(ports[NODES + index]),
+            "initial-advertise-peer-urls": peers[index],
             "initial-cluster": ",".join(f"{name}={peer}" for name, peer in enumerate(peers)),
         }
         command = ["etcd", *(f"--{name}={value}" for name, value in options.items())]
@@ -54,7 +54,7 @@ class Member:
         self.process.wait()
 
     def status(self) -> dict[str, Any]:
-        """Empty until the member serves clients."""
+        """Return the member's status, which is empty until it serves clients."""
         if self.process.poll() is not None:
             last_line = self.log.read_text(errors="replace").strip().rpartition("\n")[2]
             raise Failure(f"a member exited with status {self.process.returncode}: {last_line}")
@@ -75,8 +75,8 @@ def roles(members: list[Member]) -> dict[str, Member]:
         statuses = [member.status() for member in members]
         leader = statuses[0].get("leader")
         if leader and all(status.get("leader") == leader for status in statuses):
-            place = [status["header"]["member_id"] for status in statuses].index(leader)
-            return {"leader": members[place], "follower": members[place - 1]}
+            index = [status["header"]["member_id"] for status in statuses].index(leader)
+            return {"leader": members[index], "follower": members[index - 1]}
         time.sleep(0.1)
     raise Failure(f"its members elected no leader within {PATIENCE_S} seconds")
 
@@ -90,8 +90,8 @@ def running(round_trip_ms: int) -> Iterator[list[Member]]:
         folder = stack.enter_context(tempfile.TemporaryDirectory("", "redlock-etcd-", ON_DISK))
         advertised = stack.enter_context(delayed_ports(ports, round_trip_ms))
         members = []
-        for place in range(NODES):
-            members.append(Member(folder, place, ports, advertised))
+        for index in range(NODES):
+            members.append(Member(folder, index, ports, advertised))
             stack.callback(members[-1].stop)
         roles(members)
         yield members

@@ -65,7 +65,7 @@ class Clients:
         return time.monotonic() - start
 
     def watch(self, everyone: list["Clients"]) -> Figures:
-        """Until the clients of all settings have had a lock since the crash."""
+        """Run jobs until the clients of all settings have had a lock since the crash."""
         longest_s = 0.0
         while not all(each.has_tried.is_set() for each in everyone):
             longest_s = max(longest_s, self.run_job())
@@ -88,9 +88,9 @@ def crash(settings: list[Setting], timeout_ms: int) -> list[Figures]:
         return [watch.result() for watch in watches]
 
 
-def failover(asked: argparse.Namespace) -> None:
-    length = Length(asked, 3, 0)
-    settings, timeout_ms = (QUICK_SETTINGS, 2000) if asked.quick else (SETTINGS, TIMEOUT_MS)
+def failover(args: argparse.Namespace) -> None:
+    length = Length(args, 3, 0)
+    settings, timeout_ms = (QUICK_SETTINGS, 2000) if args.quick else (SETTINGS, TIMEOUT_MS)
     found: Rows = {}
     for _ in in_turns(length, [["crash"]]):
         for setting, figures in zip(settings, crash(settings, timeout_ms)):

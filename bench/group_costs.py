@@ -85,12 +85,12 @@ def traffic_of(group: Any, seconds: float) -> Figures:
     return {**polling, **broadcasts}
 
 
-def traffic(asked: argparse.Namespace) -> None:
+def traffic(args: argparse.Namespace) -> None:
     os.environ.setdefault("REDLOCK_LIBRARY", str(BUILD / "lib/libredlock.so.0"))
     sys.path.insert(0, str(ROOT / "python"))
-    length = Length(asked, 3, 20)
+    length = Length(args, 3, 20)
     found: Rows = {}
-    for name in in_turns(length, [list(GROUPS)[: 2 if asked.quick else None]]):
+    for name in in_turns(length, [list(GROUPS)[: 2 if args.quick else None]]):
         with GROUPS[name]() as group:
             add(found, (name,), traffic_of(group, min(length.seconds, 20)))
     length.record("traffic", ("group",), found)
@@ -108,7 +108,7 @@ def wait_after_imports(case: tuple[str, ...], max_ttl_s: str) -> Figures:
         clients = Clients(cluster, Setting("Cluster", voters, "5", max_ttl_s))
         if running == "none":
             clients.holder.communicate()
-        time.sleep(4)  # Until nobody trusts what a client that has exited knew.
+        time.sleep(4)  # Let the trust in the masters that an exited client had confirmed expire.
         for shard in range(int(importers)):
             cluster.move_slot(cluster.servers[shard], UNRELATED_KEYS[shard - 1])
         wait_s = clients.run_job()
@@ -117,13 +117,13 @@ def wait_after_imports(case: tuple[str, ...], max_ttl_s: str) -> Figures:
     return {"wait_us": 1e6 * wait_s}
 
 
-def resharding(asked: argparse.Namespace) -> None:
-    length = Length(asked, 3, 0)
+def resharding(args: argparse.Namespace) -> None:
+    length = Length(args, 3, 0)
     layouts, running = [("1", "1"), ("3", "1"), ("3", "3")], ("holder", "none")
     cases = [(*layout, each) for layout, each in itertools.product(layouts, running)]
     found: Rows = {}
     with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
-        for max_ttl_s in in_turns(length, [["5" if asked.quick else "60"]]):
+        for max_ttl_s in in_turns(length, [["5" if args.quick else "60"]]):
             results = pool.map(wait_after_imports, cases, itertools.repeat(max_ttl_s))
             for case, figures in zip(cases, results):
                 add(found, case, figures)

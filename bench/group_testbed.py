@@ -28,7 +28,7 @@ def start_cluster(shards: int, replicas: int, **options: int) -> Any:
 
 
 def skip_startup_delay(group: Any, prefix: str) -> None:
-    """For the key format that begins with the prefix."""
+    """Let the group vote immediately for the key format that begins with `prefix`."""
     for tag in TAGS if group.kind == "cluster" and "{" not in prefix else [""]:
         group.vote_at_once(prefix + tag + INCARNATION)
 

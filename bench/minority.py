@@ -29,7 +29,7 @@ RATE, IN_FLIGHT = 2000, 1024
 REDSYNC = "redsync-failfast"
 REDSYNC_RATE = 500  # Each command occupies one of its 10 connections per processor and server.
 CLIENTS, HOLD_MS, THINK_MIN_MS, THINK_MAX_MS = 8, 5, 50, 150
-# The numbers of redlock-bench for each row, and those that differ under contention.
+# The arguments of redlock-bench for each row, and those that differ under contention.
 KINDS: dict[str, dict[str, int]] = {
     "plain": {},
     REDSYNC: {},
@@ -51,17 +51,17 @@ class Turn(NamedTuple):
     def play_library(self, who: str, moments: Moments, numbers: dict[str, int]) -> Figures:
         common = {"ms": int(1000 * self.seconds), "node_timeout_ms": NODE_TIMEOUT_MS, "silent": 1}
         words = [f"{name}={value}" for name, value in (common | KINDS[self.kind] | numbers).items()]
-        told = converse([BENCH, who, *self.urls, *words], {**moments, "heal": self.end})
-        if told.get("overlaps"):
-            raise Failure(told["first_error"])
-        figures: Figures = told["figures"]
+        result = converse([BENCH, who, *self.urls, *words], {**moments, "heal": self.end})
+        if result.get("overlaps"):
+            raise Failure(result["first_error"])
+        figures: Figures = result["figures"]
         return figures
 
 
 def at_a_fixed_rate(turn: Turn) -> Figures:
     moments = {"begin": turn.begin}
     if turn.kind != REDSYNC:
-        # Only acquires that may wait are throttled, so tries would hide a backlog.
+        # Only acquires that may wait are throttled, so single attempts would hide a backlog.
         return turn.play_library("patient", moments, {"rate": RATE, "in_flight": IN_FLIGHT})
     words = f"-rate={REDSYNC_RATE}", f"-measured={turn.seconds}s"
     figures: Figures = play_peer(REDSYNC, turn.urls, moments, *words)["figures"]
@@ -148,14 +148,14 @@ def measure(load: Workload, length: Length, kinds: list[str], testbeds: list[Tes
     return found
 
 
-def minority(asked: argparse.Namespace, _testbed: Testbed) -> None:
+def minority(args: argparse.Namespace, _testbed: Testbed) -> None:
     kinds = [kind for kind in KINDS if kind != REDSYNC or have_peers()]
-    if asked.quick:  # Connecting to the slow server takes a while, however short the turn is.
+    if args.quick:  # Connecting to the slow server takes a while, however short the turn is.
         kinds = kinds[:2]
     with contextlib.ExitStack() as stack:
         testbeds = [stack.enter_context(local_testbed()) for _ in CONDITIONS]
         for load in WORKLOADS:
-            length = Length(asked, 3, load.seconds)
+            length = Length(args, 3, load.seconds)
             found = measure(load, length, kinds, testbeds)
             length.record(f"minority_{load.name}", ("lock", "condition"), found)
             print_results(load, found)

@@ -80,13 +80,13 @@ def play(testbed: Testbed, urls: list[str], setting: Setting, seconds: float) ->
 
     command = [BENCH, "contend", *urls, *(f"{name}={value}" for name, value in numbers.items())]
     backdate(testbed)
-    told = converse(command, {"steady": count_scripts, "stop": count_scripts})
+    result = converse(command, {"steady": count_scripts, "stop": count_scripts})
     testbed.repair(range(0), dead=False)
-    if told["overlaps"]:
-        raise Failure(told["first_error"])
-    figures: Figures = {**told["figures"], **setting.limits}
-    if told["cycles"]:
-        figures["scripts_per_grant"] = (scripts[1] - scripts[0]) / told["cycles"]
+    if result["overlaps"]:
+        raise Failure(result["first_error"])
+    figures: Figures = {**result["figures"], **setting.limits}
+    if result["cycles"]:
+        figures["scripts_per_grant"] = (scripts[1] - scripts[0]) / result["cycles"]
     if "handover_p50_us" in figures:
         figures["handover_trips"] = figures["handover_p50_us"] / (1000 * ROUND_TRIP_MS)
     return figures
@@ -121,12 +121,12 @@ def print_tables(found: Rows, semaphores: list[Setting]) -> None:
     print_table(["Permits", *heading("in use")], rows)
 
 
-def saturation(asked: argparse.Namespace, testbed: Testbed) -> None:
+def saturation(args: argparse.Namespace, testbed: Testbed) -> None:
     if not testbed.servers:
         note("fenced locks and semaphores are measured only on the benchmark's own servers")
         return
-    length = Length(asked, 3, 4)
-    semaphores = QUICK_SEMAPHORES if asked.quick else SEMAPHORES
+    length = Length(args, 3, 4)
+    semaphores = QUICK_SEMAPHORES if args.quick else SEMAPHORES
     found: Rows = {}
     with delayed_urls(testbed.urls, ROUND_TRIP_MS) as urls:
         for setting in in_turns(length, [LOCKS, semaphores]):

@@ -7,7 +7,7 @@ the range from the lowest round to the highest.
 import statistics
 from typing import NamedTuple
 
-# A figure in each round; None where it is not known.
+# The value of a figure in each round, or None where it is unknown.
 Series = list[float | None]
 
 

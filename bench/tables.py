@@ -1,4 +1,4 @@
-"""What a table of figures consists of, and by what it was measured."""
+"""Schedules the rounds of a measurement, collects their figures, and formats the tables."""
 
 import argparse
 import collections
@@ -21,7 +21,7 @@ LEGEND = """±: the spread; every round was this close to the median.
 
 
 def digits(value: float) -> str:
-    """Three of them, and two decimals at most."""
+    """Format a number with three significant digits, but at most two decimals."""
     return f"{value:,.{2 if value < 9.995 else 1 if value < 99.95 else 0}f}"
 
 
@@ -80,7 +80,7 @@ def factor(value: float) -> str:
 
 
 def ratio(ones: Series, others: Series) -> str:
-    """Of the two medians, so that it agrees with the figures that are printed beside it."""
+    """Format the ratio of the two medians, which agrees with the figures printed beside it."""
     times = ratio_of(ones, others)
     if not times:
         return ""
@@ -105,12 +105,12 @@ def without_empty_columns(
     heading: list[str], rows: list[list[str]]
 ) -> tuple[list[str], list[list[str]]]:
     """For tables in which a client may have been left out."""
-    kept = [place for place, column in enumerate(zip(*rows)) if any(column)]
-    return [heading[place] for place in kept], [[row[place] for place in kept] for row in rows]
+    kept = [index for index, column in enumerate(zip(*rows)) if any(column)]
+    return [heading[index] for index in kept], [[row[index] for index in kept] for row in rows]
 
 
 def print_table(heading: list[str], rows: list[list[str]]) -> None:
-    """For a document; on a terminal its columns are even."""
+    """Print a Markdown table. On a terminal, its columns are aligned."""
     table = [heading, ["---"] * len(heading), *rows]
     widths = [0] * len(heading)
     if sys.stdout.isatty():
@@ -120,12 +120,12 @@ def print_table(heading: list[str], rows: list[list[str]]) -> None:
 
 
 class Length:
-    """How many rounds, how long a block is, and the rate of its acquires if that is fixed."""
+    """The number of rounds, the length of each turn, and the rate of acquires if that is fixed."""
 
-    def __init__(self, asked: argparse.Namespace, rounds: int, seconds: float) -> None:
-        self.rounds = asked.rounds or (1 if asked.quick else rounds)
-        self.seconds = asked.seconds or (0.1 if asked.quick else seconds)
-        self.rate: int | None = asked.rate
+    def __init__(self, args: argparse.Namespace, rounds: int, seconds: float) -> None:
+        self.rounds = args.rounds or (1 if args.quick else rounds)
+        self.seconds = args.seconds or (0.1 if args.quick else seconds)
+        self.rate: int | None = args.rate
         self.warnings: list[str] = []
 
     def in_flight(self, level: str) -> str:
@@ -157,20 +157,21 @@ class Length:
 
 
 def in_turns(length: Length, groups: list[list[Block]]) -> Iterator[Block]:
-    """Those of a group are compared with each other, so none of them is always the first."""
+    """Yield the blocks of all rounds. Each group is rotated, so that no contender is always
+    first."""
     for turn in range(length.rounds):
         blocks: list[Block] = []
         for group in groups:
             first = turn % len(group)
             blocks += group[first:] + group[:first]
-        for place, block in enumerate(blocks):
-            output.progress(turn, length.rounds, place, len(blocks))
+        for index, block in enumerate(blocks):
+            output.progress(turn, length.rounds, index, len(blocks))
             yield block
     output.erase_progress()
 
 
 def add(rows: Rows, key: tuple[str, ...], figures: Figures) -> None:
-    """Where nothing came to its end in time, a figure has no rounds."""
+    """Append one round's figures to a row. A figure that was never measured has an empty series."""
     row = rows.setdefault(key, collections.defaultdict(list))
     for name, value in figures.items():
         row[name].append(value)

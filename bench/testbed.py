@@ -25,18 +25,19 @@ BENCH = str(BUILD / "bench/redlock-bench")
 PEERS = BUILD / "bench/go/peers"
 ON_DISK = "/var/tmp"  # /tmp is often in memory, where fsync costs nothing.
 CLUSTER = [f"redis://127.0.0.1:{port}" for port in range(6401, 6406)]
-# Contenders that do not use the library: the one that shows whether they can run, and its name.
+# For each contender that does not use the library: the contender whose trial run shows whether it
+# can run, and its name in notes.
 BASELINES = {
     "floor": ("floor", "the baseline client"),
     "extend-floor": ("floor", "the baseline client"),
     "polling": ("floor", "the baseline client"),
     "ping": ("ping", "the PING client"),
 }
-# So many of the last nodes do not answer. The first ones asked are well in every condition.
+# How many nodes at the end of the list do not answer. The first nodes answer in every condition.
 SILENT = {"hung1": 1, "hung2": 2, "dead1": 1}
-# How much later bytes arrive at each node, and from it.
+# The one-way delay to and from each node.
 DELAYS_MS = {"slow1": (0, 0, 0, 0, 50), "rtt": (1, 2, 3, 4, 5)}
-# What scripts call, and what we ask ourselves.
+# The commands that scripts call, and those that the benchmark itself sends.
 NOT_COUNTED = set(
     "get del pexpire pttl psetex zadd zrem zrank zrange zpopmin publish exists info".split()
 )
@@ -54,28 +55,29 @@ class Failure(Exception):
 def converse(
     command: list[str], moments: Moments, quiet: bool = False, env: Environment = None
 ) -> dict[str, Any]:
-    """What a contender tells at its end. It waits at the moments of driver_protocol.h."""
-    told: dict[str, Any] = {}
+    """Run a contender, and return the JSON result that it prints. When it announces a phase (see
+    c/driver_protocol.h), call the matching function in `moments` before letting it continue."""
+    result: dict[str, Any] = {}
     with tempfile.TemporaryFile("w+", errors="replace") as errors, subprocess.Popen(
         command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, env=env
     ) as running:
         assert running.stdin and running.stdout
         for line in running.stdout:
             if line.startswith("{"):
-                told = json.loads(line)
+                result = json.loads(line)
                 continue
             moments.get(line.strip(), lambda: None)()
             with contextlib.suppress(BrokenPipeError):
                 running.stdin.write("\n")
                 running.stdin.flush()
-        if running.wait() != 0 or not told:
+        if running.wait() != 0 or not result:
             errors.seek(0)
             program = pathlib.Path(command[0]).name
             raise Failure(errors.read().strip() or f"{program} failed ({running.returncode})")
-    if told["errors"] and not quiet:
+    if result["errors"] and not quiet:
         name = next(word for word in command[1:] if not word.startswith("-"))
-        note(f"{name} had {told['errors']} errors; the first: {told['first_error']}")
-    return told
+        note(f"{name} had {result['errors']} errors; the first: {result['first_error']}")
+    return result
 
 
 class Testbed:
@@ -140,7 +142,7 @@ class Testbed:
         ]
 
     def commands(self) -> int:
-        """That clients sent, to all nodes."""
+        """Return the number of commands that clients have sent to all nodes."""
         count = 0
         for node in range(NODES):
             for name, stats in self.servers.facts(node, "commandstats").items():
@@ -149,12 +151,12 @@ class Testbed:
         return count
 
     def cpu_ns(self) -> int:
-        """Of all servers, by the kernel's account."""
+        """Return the total CPU time of the servers, as the kernel reports it."""
         paths = [f"/proc/{server.pid}/schedstat" for server in self.servers.servers]
         return sum(int(pathlib.Path(path).read_text().split()[0]) for path in paths)
 
     def converse(self, command: list[str]) -> dict[str, Any]:
-        """... and what a cycle costs the servers, if we may ask them."""
+        """Like converse(), but adds the servers' cost per cycle if the benchmark started them."""
         seen: dict[str, int] = {}
 
         def on_begin() -> None:
@@ -162,15 +164,15 @@ class Testbed:
                 seen["commands"], seen["cpu_ns"] = -self.commands(), -self.cpu_ns()
 
         def on_end() -> None:
-            if seen:  # What asking costs is outside, on both sides.
+            if seen:  # This order keeps the cost of INFO out of the CPU time, as in on_begin().
                 seen["cpu_ns"] += self.cpu_ns()
                 seen["commands"] += self.commands()
 
-        told = converse(command, {"begin": on_begin, "end": on_end}, env=self.env)
-        if seen and told["cycles"]:
-            told["figures"]["commands_per_cycle"] = seen["commands"] / told["cycles"]
-            told["figures"]["server_cpu_us_per_cycle"] = seen["cpu_ns"] / told["cycles"] / 1000
-        return told
+        result = converse(command, {"begin": on_begin, "end": on_end}, env=self.env)
+        if seen and result["cycles"]:
+            result["figures"]["commands_per_cycle"] = seen["commands"] / result["cycles"]
+            result["figures"]["server_cpu_us_per_cycle"] = seen["cpu_ns"] / result["cycles"] / 1000
+        return result
 
     def play(self, who: str, condition: str = "healthy", **numbers: int) -> Figures:
         """One contender under one condition. There are no figures if it is left out."""
@@ -180,7 +182,7 @@ class Testbed:
         most = max(numbers.get("in_flight", 1), numbers.get("others", 0))
         harsh = condition != "healthy" or who in ("contend", "polling")
         numbers = {
-            # So many requests at once queue at the nodes.
+            # Many concurrent requests queue up at the nodes, and need a longer timeout.
             "node_timeout_ms": 500 if harsh else max(5000, most // 4),
             "warmup": 20 if condition in DELAYS_MS or self.is_far and not self.servers else 200,
             "silent": len(silent),
@@ -200,15 +202,15 @@ class Testbed:
         words = [f"{name}={value}" for name, value in numbers.items()]
         command = [BENCH, who, *self.urls_under(condition), *words]
         if silent:
-            told = converse(command, {"hurt": on_hurt, "heal": on_heal}, env=self.env)
+            result = converse(command, {"hurt": on_hurt, "heal": on_heal}, env=self.env)
         else:
-            told = self.converse(command)
+            result = self.converse(command)
         self.repair(silent, condition == "dead1")
-        figures: Figures = told["figures"]
+        figures: Figures = result["figures"]
         return figures
 
     def repair(self, silent: range, dead: bool) -> None:
-        """What was on its way to a node may have been carried out when its sender was gone."""
+        """Restart killed nodes and flush all, because late commands may have left keys behind."""
         for node in range(NODES) if self.servers else ():
             if dead and node in silent:
                 self.servers.restart(node, False)
@@ -217,14 +219,14 @@ class Testbed:
 
 @contextlib.contextmanager
 def durable_servers() -> Iterator[Any]:
-    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir=ON_DISK) as room:
-        with Servers(room) as servers:
+    with tempfile.TemporaryDirectory(prefix="redlock-servers-", dir=ON_DISK) as directory:
+        with Servers(directory) as servers:
             yield servers
 
 
 @contextlib.contextmanager
 def local_testbed(durable: bool = False) -> Iterator[Testbed]:
-    """On five servers of the benchmark's own."""
+    """Start five servers on this machine, and yield their testbed."""
     if not program():
         raise Failure("redis-server is not installed")
     with durable_servers() if durable else volatile_servers() as servers:
@@ -259,8 +261,8 @@ def add_tls_ports(servers: Any, certificate: str = "server") -> tuple[list[str],
 
 
 def given_testbed(nodes: str) -> Testbed:
-    """On the user's servers. The library parses the list, which reaches it through the environment
-    so that the passwords are on no further command line."""
+    """Return a testbed for the user's servers. The list reaches the library through the
+    environment, so that the passwords appear on no further command line."""
     os.environ["REDLOCK_NODES"] = nodes
     try:
         return Testbed([], what="given by --nodes")
@@ -272,7 +274,7 @@ def given_testbed(nodes: str) -> Testbed:
 
 
 def have_peers(path: pathlib.Path = PEERS, tags: str = "") -> bool:
-    """Build them. Exit code 77: this machine has no Go, or Go does not get their modules."""
+    """Build the Go contenders. Returns False if Go or its modules are unavailable (status 77)."""
     command = [str(ROOT / "bench/go/build.sh"), str(path), tags]
     code = subprocess.run(command, check=False, stdout=sys.stderr).returncode
     if code not in (0, 77):

@@ -17,7 +17,7 @@ LINK = re.compile(r"\[([^][]+)\]\(([\w./-]+)(?:#[\w-]+)?\)")
 def fix_page(page: pathlib.Path, sources: pathlib.Path, installed: pathlib.Path) -> None:
     def fix_link(link: "re.Match[str]") -> str:
         path = os.path.relpath(page.parent / link[2], installed)
-        # What names no source file is not a link, but code such as handlers[kind](event).
+        # A target that is no source file is not a link, but code such as handlers[kind](event).
         if (installed / path).exists() or not (sources / path).exists():
             return link[0]
         return f"{link[1]} (`{path}` in the source tree)"

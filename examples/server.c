@@ -178,7 +178,7 @@ static void on_read(uv_stream_t *socket, ssize_t count, const uv_buf_t *buffer)
 	struct request *request = socket->data;
 
 	if (request->lock) {
-		/* Reading goes on only to notice a disconnect. A canceled wait ends in
+		/* Keep reading only to notice a disconnect. A canceled wait still calls
 		 * on_acquired(), and work that has begun is not affected. */
 		if (count < 0) {
 			uv_read_stop(socket);

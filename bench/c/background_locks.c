@@ -8,13 +8,13 @@
 #include "child_process.h"
 #include "clock.h"
 
-#define FAMILY_OF_OTHER 's'
+#define OTHER_CLIENT_FAMILY 's' /* In the names of the locks that the other client holds. */
 #define OTHER_TTL_MS 30000
-#define OTHER_MS 120000 /* For it to begin, and to end. */
-#define LOOK_MS 100
-/* All are in the queue when the nodes were asked nothing for this time. */
-#define STILL_MS 200
-#define AT_ONCE 64 /* So the servers are not swamped. */
+#define TIMEOUT_MS 120000 /* Limits each wait for setup and shutdown. */
+#define POLL_MS 100
+/* All waiters count as queued once the client has sent no request for this long. */
+#define QUIET_MS 200
+#define CONCURRENT_ACQUIRES 64 /* Limited, so that the servers are not overloaded. */
 
 static bool make_locks(struct background_locks *background, struct session *session, char family,
 		       uint32_t count)
@@ -23,7 +23,7 @@ static bool make_locks(struct background_locks *background, struct session *sess
 	char name[RESOURCE_NAME_MAX];
 
 	redlock_lock_options_init(&options);
-	if (family == FAMILY_OF_OTHER) {
+	if (family == OTHER_CLIENT_FAMILY) {
 		options.ttl_ms = OTHER_TTL_MS;
 		options.auto_renew = true;
 	}
@@ -60,7 +60,7 @@ static void on_acquired(struct redlock_lock *lock, int status, const struct redl
 	(void)lock;
 	(void)report;
 	if (status == REDLOCK_ECANCELED) {
-		return; /* It was freed while it waited. */
+		return; /* The lock was freed while it waited. */
 	}
 	background->errors += status != REDLOCK_OK;
 	background->ended++;
@@ -90,7 +90,7 @@ bool background_locks_hold(struct background_locks *background, struct session *
 	if (!make_locks(background, session, family, count)) {
 		return false;
 	}
-	for (i = 0; i < AT_ONCE; i++) {
+	for (i = 0; i < CONCURRENT_ACQUIRES; i++) {
 		start_next(background, 0);
 	}
 	if (background->ended < background->count) {
@@ -99,7 +99,7 @@ bool background_locks_hold(struct background_locks *background, struct session *
 	return background->errors == 0;
 }
 
-/* What the client has asked of all nodes. */
+/* Returns the number of requests that the client has sent to all nodes. */
 static uint64_t requests(const struct background_locks *background)
 {
 	struct redlock_node_stats stats;
@@ -116,10 +116,10 @@ static uint64_t requests(const struct background_locks *background)
 bool background_locks_wait(struct background_locks *background, struct session *session,
 			   const struct plan *plan)
 {
-	uint64_t until_ns = now_ns() + OTHER_MS * NS_PER_MS;
+	uint64_t until_ns = now_ns() + TIMEOUT_MS * NS_PER_MS;
 	uint64_t before;
 
-	if (!make_locks(background, session, FAMILY_OF_OTHER, plan->others)) {
+	if (!make_locks(background, session, OTHER_CLIENT_FAMILY, plan->others)) {
 		return false;
 	}
 	while (background->started < background->count) {
@@ -127,21 +127,21 @@ bool background_locks_wait(struct background_locks *background, struct session *
 	}
 	do {
 		before = requests(background);
-		session_pass(session, STILL_MS);
+		session_pass(session, QUIET_MS);
 	} while (requests(background) != before && now_ns() < until_ns);
 	return background->errors == 0;
 }
 
 /* ---- Another client -------------------------------------------------------------------------- */
 
-enum { OTHER_BEGINS, OTHER_HOLDS, OTHER_FAILED, OTHER_ENDS };
+enum { OTHER_STARTING, OTHER_HOLDING, OTHER_FAILED, OTHER_STOPPING };
 
 struct other_client {
 	struct shared_memory memory;
 	pid_t pid;
 };
 
-static bool hold_until_told(void *shared, void *data)
+static bool hold_until_stopped(void *shared, void *data)
 {
 	const struct plan *plan = data;
 	atomic_int *state = shared;
@@ -149,39 +149,40 @@ static bool hold_until_told(void *shared, void *data)
 	struct session session;
 	struct background_locks background = {0};
 	char why[128];
-	bool fine;
+	bool ok;
 
 	session_options(&options, plan);
 	if (session_open(&session, plan, &options, why, sizeof(why)) != 0) {
 		atomic_store(state, OTHER_FAILED);
 		return false;
 	}
-	fine = background_locks_hold(&background, &session, FAMILY_OF_OTHER, plan->others);
-	atomic_store(state, fine ? OTHER_HOLDS : OTHER_FAILED);
-	while (atomic_load(state) == OTHER_HOLDS) {
-		session_pass(&session, LOOK_MS);
+	ok = background_locks_hold(&background, &session, OTHER_CLIENT_FAMILY, plan->others);
+	atomic_store(state, ok ? OTHER_HOLDING : OTHER_FAILED);
+	while (atomic_load(state) == OTHER_HOLDING) {
+		session_pass(&session, POLL_MS);
 	}
 	background_locks_close(&background);
 	session_close(&session);
-	return fine;
+	return ok;
 }
 
 struct other_client *other_client_start(const struct plan *plan)
 {
 	struct other_client *other = calloc(1, sizeof(*other));
-	uint64_t until_ns = now_ns() + OTHER_MS * NS_PER_MS;
+	uint64_t until_ns = now_ns() + TIMEOUT_MS * NS_PER_MS;
 	struct plan own = *plan;
 
 	if (!other || shared_memory_open(&other->memory, sizeof(atomic_int)) != 0) {
 		free(other);
 		return NULL;
 	}
-	other->pid = child_fork(&other->memory, hold_until_told, &own);
-	while (other->pid > 0 && atomic_load((atomic_int *)other->memory.shared) == OTHER_BEGINS &&
+	other->pid = child_fork(&other->memory, hold_until_stopped, &own);
+	while (other->pid > 0 &&
+	       atomic_load((atomic_int *)other->memory.shared) == OTHER_STARTING &&
 	       now_ns() < until_ns) {
-		sleep_ns(LOOK_MS * NS_PER_MS);
+		sleep_ns(POLL_MS * NS_PER_MS);
 	}
-	if (atomic_load((atomic_int *)other->memory.shared) == OTHER_HOLDS) {
+	if (atomic_load((atomic_int *)other->memory.shared) == OTHER_HOLDING) {
 		return other;
 	}
 	other_client_stop(other);
@@ -190,9 +191,9 @@ struct other_client *other_client_start(const struct plan *plan)
 
 void other_client_stop(struct other_client *other)
 {
-	atomic_store((atomic_int *)other->memory.shared, OTHER_ENDS);
+	atomic_store((atomic_int *)other->memory.shared, OTHER_STOPPING);
 	if (other->pid > 0) {
-		child_await(other->pid, now_ns() + OTHER_MS * NS_PER_MS);
+		child_await(other->pid, now_ns() + TIMEOUT_MS * NS_PER_MS);
 	}
 	shared_memory_close(&other->memory);
 	free(other);

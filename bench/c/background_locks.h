@@ -18,23 +18,22 @@ struct background_locks {
 	uint32_t errors;
 };
 
-/** Make @count locks on resources that @family and a number name, and acquire them all. False if
- * one of them is not granted. */
+/** Create and acquire @count locks, whose names contain the letter @family and a number. Returns
+ * false if any of them is not granted. */
 bool background_locks_hold(struct background_locks *background, struct session *session,
 			   char family, uint32_t count);
 
-/** Make as many for the resources that the other client holds, and wait for them: returns when they
- * are in the queue at the nodes. */
+/** Start waiting for each of the locks that the other client holds. Returns once all waiters are
+ * queued on the nodes, or false on an error. */
 bool background_locks_wait(struct background_locks *background, struct session *session,
 			   const struct plan *plan);
 
-/** Free the locks; the client releases what they hold. */
+/** Free the locks, which releases those that are held. */
 void background_locks_close(struct background_locks *background);
 
 struct other_client;
 
-/** Another client, in a process of its own, that holds plan->others locks and renews them. Returns
- * NULL if it cannot. */
+/** Fork another client, which holds and renews plan->others locks. Returns NULL on failure. */
 struct other_client *other_client_start(const struct plan *plan);
 void other_client_stop(struct other_client *other);
 

@@ -1,8 +1,8 @@
 /* contend_polling.c - the waiters of one process as plain pollers on raw sockets.
  *
- * Each asks all nodes (SET NX PX), undoes an attempt without a quorum on all of them, and asks
- * again some milliseconds later: the algorithm as its paper has it, with nothing around it. They
- * share one socket to each node, but no queue: one waiter is one poller. */
+ * Each waiter sends SET NX PX to all nodes. If it misses the quorum, it releases the key on all of
+ * them and retries a few milliseconds later. This is the published algorithm without additions. The
+ * waiters share one socket per node, but have no queue, so each polls independently. */
 #include <stdio.h>
 #include <sys/epoll.h>
 
@@ -13,7 +13,7 @@
 #define SILENCE_MS 10000
 #define PAUSE_NS (5 * NS_PER_MS)
 
-/* Of one poller, the attempt or release under way. */
+/* The votes for a poller's current attempt or release. */
 struct ballot {
 	uint32_t turn;
 	uint8_t open;
@@ -58,7 +58,7 @@ static void leave(void *owner, uint32_t who)
 	ask_all(pollers, &pollers->release, who);
 }
 
-/* Its attempt ends by itself; between two of them it has none. */
+/* A poller between attempts gives up now. A pending attempt is allowed to finish. */
 static void stop(void *owner, uint32_t who)
 {
 	struct pollers *pollers = owner;
@@ -69,13 +69,13 @@ static void stop(void *owner, uint32_t who)
 	}
 }
 
-/* Draw half as much more or less, so that they do not ask in step for ever. */
+/* Undo a failed attempt. The pause varies by 50%, so that the pollers do not stay in lockstep. */
 static void lost(struct pollers *pollers, uint32_t who)
 {
 	uint64_t pause_ns = waiters_draw(&pollers->waiters, PAUSE_NS / 2, PAUSE_NS + PAUSE_NS / 2);
 
 	ask_all(pollers, &pollers->release, who);
-	pollers->ballots[who].turn++; /* Whatever the answers are. */
+	pollers->ballots[who].turn++; /* Ignore the replies to the release. */
 	pollers->ballots[who].open = 0;
 	if (pollers->waiters.over) {
 		waiters_gave_up(&pollers->waiters, who);

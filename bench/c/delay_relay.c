@@ -2,9 +2,9 @@
  *
  * usage: delay-relay ROUND_TRIP_US JITTER_US PORT...
  *
- * It prints a port of its own for each port of 127.0.0.1, and runs until its input ends. The proxy
- * of the tests reads every connection whenever one has data, which would distort a measurement with
- * this many. Here all data waits in a single queue.
+ * For each PORT of 127.0.0.1, it prints the port on which it relays to it. It runs until its
+ * standard input is closed. The proxy of the tests reads every connection whenever one has data,
+ * which would distort a measurement with this many. Here all data waits in a single queue.
  *
  * Each direction takes half of the round trip, plus or minus up to JITTER_US. Without jitter, all
  * servers see competing requests in the same order, so clients hardly ever split the votes. */
@@ -26,7 +26,7 @@
 #define EVENTS_MAX 64
 #define READ_SIZE 65536
 
-/* Data on its way. An empty packet stands for the end of the stream. */
+/* Data in transit. An empty packet stands for the end of the stream. */
 struct packet {
 	struct packet *next;
 	uint64_t due_ns;
@@ -38,8 +38,8 @@ struct packet {
 static struct endpoint {
 	uint16_t server_port; /* 0 unless this is a listener. */
 	int peer;
-	uint64_t due_ns; /* Of its latest packet, which the next one must not overtake. */
-	bool shut;	 /* The end of the stream was passed on to it. */
+	uint64_t due_ns; /* When its latest packet is due. The next one must not overtake it. */
+	bool shut;	 /* Whether the end of the stream has been sent to this socket. */
 } endpoints[FDS_MAX];
 
 static struct packet *first, **tail = &first;
@@ -92,7 +92,7 @@ static void accept_client(int listener)
 	int on = 1;
 
 	require(client >= 0 && server >= 0, "open another file descriptor");
-	/* The members of a cluster call each other before all of them listen. */
+	/* The members of an etcd cluster connect to each other before all of them listen. */
 	if (connect(server, (struct sockaddr *)&address, sizeof(address)) != 0) {
 		close(client);
 		close(server);

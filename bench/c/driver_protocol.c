@@ -9,11 +9,11 @@ void driver_wait(const char *moment)
 	puts(moment);
 	fflush(stdout);
 	if (!fgets(answer, sizeof(answer), stdin)) {
-		return; /* No driver is there, as under a profiler. */
+		return; /* Running without bench.py, for example under a profiler. */
 	}
 }
 
-/* @per_mille ends with 0. */
+/* The array @per_mille is terminated by 0. */
 static void print_ranks(const char *step, const struct histogram *histogram,
 			const unsigned *per_mille)
 {

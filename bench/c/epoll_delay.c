@@ -22,7 +22,7 @@ int epoll_pwait(int epoll, struct epoll_event *events, int max, int timeout_ms,
 	if (delay_us > 0) {
 		sleep_ns(delay_us * 1000ULL);
 	}
-	/* The kernel's set of signals has 64 bits, whatever libc's has. */
+	/* The kernel's signal set has 64 bits, regardless of the size of sigset_t. */
 	return (int)syscall(SYS_epoll_pwait, epoll, events, max, timeout_ms, signals, 8);
 }
 

@@ -16,22 +16,22 @@ struct hold_with_waiters {
 	char name[32];
 };
 
-static void end(int status)
+static void fail(int status)
 {
 	fprintf(stderr, "redlock-bench: a wait has ended: %s\n", redlock_status_name(status));
 	exit(EXIT_FAILURE);
 }
 
-static void acquire(struct hold_with_waiters *one, redlock_lock_cb on_acquired)
+static void acquire(struct hold_with_waiters *state, redlock_lock_cb on_acquired)
 {
 	struct redlock_lock *lock;
-	int rv = redlock_lock_new(&lock, one->client, one->name, strlen(one->name), NULL);
+	int rv = redlock_lock_new(&lock, state->client, state->name, strlen(state->name), NULL);
 
 	if (rv == REDLOCK_OK) {
-		rv = redlock_acquire(lock, REDLOCK_WAIT_FOREVER, on_acquired, one);
+		rv = redlock_acquire(lock, REDLOCK_WAIT_FOREVER, on_acquired, state);
 	}
 	if (rv != REDLOCK_OK) {
-		end(rv);
+		fail(rv);
 	}
 }
 
@@ -41,40 +41,40 @@ static void on_ended(struct redlock_lock *lock, int status, const struct redlock
 	(void)lock;
 	(void)report;
 	(void)data;
-	end(status);
+	fail(status);
 }
 
 static void on_held(struct redlock_lock *lock, int status, const struct redlock_report *report,
 		    void *data)
 {
-	struct hold_with_waiters *one = data;
+	struct hold_with_waiters *state = data;
 	uint32_t i;
 
 	(void)lock;
 	(void)report;
 	if (status != REDLOCK_OK) {
-		end(status);
+		fail(status);
 	}
 	puts("held");
 	fflush(stdout);
-	for (i = 0; i < one->plan->others; i++) {
-		acquire(one, on_ended);
+	for (i = 0; i < state->plan->others; i++) {
+		acquire(state, on_ended);
 	}
 }
 
 int hold_with_waiters(const struct plan *plan)
 {
-	struct hold_with_waiters one = {.plan = plan};
+	struct hold_with_waiters state = {.plan = plan};
 	struct redlock_options options;
 	int rv;
 
-	snprintf(one.name, sizeof(one.name), "bench:%ld", (long)getpid());
+	snprintf(state.name, sizeof(state.name), "bench:%ld", (long)getpid());
 	session_options(&options, plan);
-	rv = redlock_client_new(&one.client, uv_default_loop(), plan->urls, plan->node_count,
+	rv = redlock_client_new(&state.client, uv_default_loop(), plan->urls, plan->node_count,
 				&options, NULL);
 	if (rv != REDLOCK_OK) {
-		end(rv);
+		fail(rv);
 	}
-	acquire(&one, on_held);
+	acquire(&state, on_held);
 	return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 }

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A lock that many want, as in ../nodejs/contended_lock.js.
+// Workloads for a contended lock, as in ../nodejs/contended_lock.js.
 
-// hold holds a lock, and has so many goroutines wait for it, until the process is ended.
+// hold holds a lock while p.waiters goroutines wait for it, until the process is killed.
 func hold(p plan) error {
 	peer, err := kinds[p.peer](p.nodes)
 	if err != nil {
@@ -32,11 +32,11 @@ func hold(p plan) error {
 	return errors.Join(errors.New("a wait has ended"), <-ended)
 }
 
-// turn has the moments when a worker asked for the lock, had it, and released it, in µs. If it
+// turn contains the times at which a worker requested, acquired and released the lock, in µs. If it
 // never got the lock, they are when it asked, when it gave up, and 0.
 type turn [3]int64
 
-// moment is by a clock that all processes have in common.
+// moment returns the time in µs, on a clock that all processes share.
 func moment() int64 {
 	var now unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &now); err != nil {
@@ -64,7 +64,7 @@ func takeTurns(ctx context.Context, p plan, lock lock, until time.Time) ([]turn,
 	return turns, failed
 }
 
-// competed is what compete writes.
+// competed is the result of compete, which is printed as JSON.
 type competed struct {
 	Errors     int    `json:"errors"`
 	FirstError string `json:"first_error"`
@@ -79,10 +79,10 @@ func compete(p plan) (*competed, error) {
 	}
 	defer peer.close()
 	fmt.Println("begin")
-	fmt.Scanln() // As driver_wait() of c/driver_protocol.h.
+	fmt.Scanln() // Wait for bench.py, like driver_wait() in c/driver_protocol.h.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	time.AfterFunc(p.measured+grace, cancel) // There are libraries that do not notice a free lock.
+	time.AfterFunc(p.measured+grace, cancel) // Some libraries fail to notice a free lock.
 	until := time.Now().Add(p.measured)
 	var guard sync.Mutex
 	var running sync.WaitGroup

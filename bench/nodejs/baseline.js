@@ -1,11 +1,11 @@
 'use strict';
-// baseline.js - the least JavaScript that has the servers do the same as our package: plain
-// sockets, and a count of the answers that say yes. It has no timeouts, errors or second tries.
+// baseline.js - a minimal client that gives the servers the same work as our package. It uses plain
+// sockets and counts the grants, without timeouts, error handling or retries.
 
 const { createHash } = require('node:crypto');
 const net = require('node:net');
 
-// The library's, for a lock without a queue.
+// The part of the library's release script that runs for a lock without a queue.
 const RELEASE = `local key = KEYS[1]
 local owner = redis.call('GET', key)
 local n = owner == ARGV[1] and redis.pcall('DEL', key, key .. ':line:on')
@@ -14,12 +14,12 @@ if not n and not ARGV[2] then return owner and 0 or -1 end
 `;
 const DIGEST = createHash('sha1').update(RELEASE).digest('hex');
 const LINE_FEED = 10;
-// Ends of lines, as numbers.
+// The last four bytes before the line feed of a successful reply, as integers.
 const OK = Buffer.from('+OK\r').readInt32BE();
 const ONE = Buffer.from('\0:1\r').readInt32BE();
 
-function command(...words) {
-  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+function command(...args) {
+  return `*${args.length}\r\n${words.map((word) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 }
 
 class Baseline {
@@ -28,7 +28,7 @@ class Baseline {
   #servers;
   #unsent = '';
   #tokens = 0;
-  // All servers get the same commands, which are links of a chain. Each server has its place there.
+  // All servers get the same commands, which form a linked list. Each server has a cursor into it.
   #newest = {};
 
   constructor(urls, ttlMs) {
@@ -41,13 +41,13 @@ class Baseline {
       socket.on('data', (bytes) => this.#read(server, bytes));
       return server;
     });
-    this.#ask('EVAL', RELEASE, '1', '-', '-'); // From now on, they know it by its digest.
+    this.#ask('EVAL', RELEASE, '1', '-', '-'); // Loads the script for EVALSHA.
   }
 
-  /** Is fulfilled when a majority has said yes. */
-  #ask(...words) {
+  /** Sends a command to all servers, and resolves when it has succeeded on a majority. */
+  #ask(...args) {
     if (this.#unsent === '') process.nextTick(() => this.#send());
-    this.#unsent += command(...words);
+    this.#unsent += command(...args);
     return new Promise((resolve) => {
       this.#newest = this.#newest.next = { missing: this.#quorum, resolve, next: undefined };
     });

@@ -1,11 +1,11 @@
 'use strict';
-// contended_lock.js - a lock that many want.
+// contended_lock.js - workloads for a contended lock.
 //
 // usage: contended_lock.js hold LIBRARY WAITERS URL...
 //        contended_lock.js compete LIBRARY RESOURCE WORKERS SECONDS URL...
 //
-// hold: hold a lock, and have so many wait for it, until the process is ended.
-// compete: take turns with each other, and with those of other processes. The result is a line of JSON.
+// hold: holds a lock while WAITERS calls wait for it, until the process is killed.
+// compete: workers take turns with each other and with other processes. Prints a line of JSON.
 
 const { setTimeout: sleep } = require('node:timers/promises');
 const libraries = require('./libraries.js');
@@ -20,14 +20,14 @@ async function hold(library, waiters, ...urls) {
   const name = `bench:${process.pid}`;
   await client.acquire(name);
   console.log('held');
-  setInterval(() => {}, 1e9); // Whatever the library does, the process goes on.
+  setInterval(() => {}, 1e9); // Keep the process alive, even if the library does not.
   if (waiters > 0) {
     await Promise.race(Array.from({ length: waiters }, () => client.acquire(name)));
     throw new Error('a wait has ended');
   }
 }
 
-/** By a clock that all processes have in common. */
+/** Returns the time on a clock that all processes share. */
 function momentUs() {
   return Number(process.hrtime.bigint() / 1000n);
 }
@@ -57,5 +57,5 @@ async function compete(library, name, workers, seconds, ...urls) {
   await client.close();
 }
 
-const [what, ...words] = process.argv.slice(2);
-({ hold, compete })[what](...words);
+const [what, ...args] = process.argv.slice(2);
+({ hold, compete })[what](...args);

@@ -1,19 +1,19 @@
 'use strict';
-// cycles.js - one library at work: each of so many acquires and releases a lock of its own, again
-// and again. The result is a line of JSON, with figures as those of redlock-bench.
+// cycles.js - measures one library. Each of IN_FLIGHT workers repeatedly acquires and releases its
+// own lock. The result is a line of JSON, with figures named as in redlock-bench.
 //
 // usage: cycles.js LIBRARY IN_FLIGHT SECONDS WARM_UP_SECONDS URL...
-//        cycles.js             names those that this machine has
+//        cycles.js             lists the libraries that are installed
 //
-// Node.js compiles while it runs: hence the warm-up. Without bench.py, as under a profiler, give it
-// /dev/null as input.
+// The warm-up is for the JIT compiler. To run this without bench.py, for example under a profiler,
+// redirect its input from /dev/null.
 
 const libraries = require('./libraries.js');
 const { wait } = require('./driver_protocol.js');
 
-const AFTER_ERROR_MS = 1; // One that fails at once must not do nothing else.
+const AFTER_ERROR_MS = 1; // Keeps a worker that fails immediately from starving the event loop.
 
-/** Begins and ends with nothing in flight. */
+/** Runs the workers for @seconds, and waits for their last cycles to finish. */
 async function run(client, inFlight, seconds) {
   const acquiresMs = [];
   const errors = [];
@@ -61,14 +61,14 @@ async function measure(name, inFlight, seconds, warmUp, urls) {
   wait('begin');
   const done = await run(client, inFlight, seconds);
   wait('end');
-  const told = {
+  const result = {
     versions: { 'Node.js': process.versions.node, ...versions },
     cycles: done.cycles,
     errors: done.errors.length,
     first_error: done.errors[0] ?? '',
     figures: done.cycles > 0 ? figuresOf(done) : {},
   };
-  console.log(JSON.stringify(told));
+  console.log(JSON.stringify(result));
   await client.close();
 }
 

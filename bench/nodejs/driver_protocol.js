@@ -2,7 +2,7 @@
 
 const fs = require('node:fs');
 
-/** As driver_wait() of c/driver_protocol.h. */
+/** Announces a phase and waits for bench.py, like driver_wait() in c/driver_protocol.h. */
 function wait(moment) {
   fs.writeSync(1, `${moment}\n`);
   fs.readSync(0, Buffer.alloc(8));

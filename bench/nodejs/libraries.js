@@ -1,8 +1,8 @@
 'use strict';
-// libraries.js - lock libraries, each as its users write it.
+// libraries.js - adapters for the lock libraries, each used in its usual way.
 //
-// REDLOCK_PACKAGE is the folder of our package, NODE_REDLOCK one with node_modules/redlock and
-// node_modules/ioredis in it.
+// REDLOCK_PACKAGE is the directory of our package. NODE_REDLOCK is a directory that contains
+// node_modules/redlock and node_modules/ioredis.
 
 const { randomUUID } = require('node:crypto');
 const fs = require('node:fs');
@@ -16,7 +16,7 @@ function versionOf(folder) {
   return JSON.parse(fs.readFileSync(path.join(folder, 'package.json'), 'utf8')).version;
 }
 
-/** Is fulfilled as soon as a majority has given this answer. */
+/** Resolves as soon as a majority of the answers equal @wanted. */
 function majority(answers, wanted) {
   let missing = Math.floor(answers.length / 2) + 1;
   return new Promise((resolve, reject) => {
@@ -26,7 +26,7 @@ function majority(answers, wanted) {
   });
 }
 
-// Each returns how to connect, and of which versions it consists; or throws, if it is not there.
+// Each function returns { connect, versions }, or throws if its library is not installed.
 module.exports = {
   libredlock() {
     const { Redlock } = require(path.resolve(process.env.REDLOCK_PACKAGE));
@@ -67,7 +67,7 @@ module.exports = {
     return { connect, versions };
   },
 
-  // It is no lock library: this is what people write who have none.
+  // node-redis has no locks, so this is a typical hand-written one.
   'node-redis'() {
     const { createClient, defineScript } = require('redis');
     const release = defineScript({

@@ -4,8 +4,8 @@
 //
 // usage: waiting.js COUNT plain|onWaiting URL...
 //
-// The servers must be ones for tests, since the restart guard is off. REDLOCK_PACKAGE is the folder
-// of the package; default: build/nodejs.
+// Use only test servers, because the restart guard is off. REDLOCK_PACKAGE is the directory of the
+// package, by default build/nodejs.
 
 const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');

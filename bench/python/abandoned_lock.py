@@ -1,9 +1,9 @@
-"""How soon a lock is free for others when what had it, or waited for it, does not go on.
+"""Measures how soon a lock becomes free after its holder or waiter has abandoned it.
 
 usage: abandoned_lock.py cancelled|ended SECONDS URL...
 
-cancelled: tasks, at moments that are drawn; how long the next one waits, at the most
-ended:     programs that do not release it, each in its way
+cancelled: tasks are cancelled at random times; reports the longest wait of the next task
+ended:     programs exit in several ways without releasing the lock
 """
 
 import asyncio
@@ -21,26 +21,26 @@ WAYS = ("returns", "raises", "leaves a thread that waits")
 
 async def cancel_tasks(seconds: float, urls: list[str]) -> None:
     client, new_lock = common.connect("redlock", urls, is_async=True)
-    dice, cancelled, worst_s, until = random.Random(), 0, 0.0, time.monotonic() + seconds
+    rng, cancelled, worst_s, until = random.Random(), 0, 0.0, time.monotonic() + seconds
 
     async def work() -> None:
         async with new_lock(NAME):
-            await asyncio.sleep(dice.uniform(0, 0.002))
+            await asyncio.sleep(rng.uniform(0, 0.002))
 
     async with client:
         while time.monotonic() < until:
-            tasks = [asyncio.create_task(work()) for _ in range(dice.randint(1, 4))]
-            await asyncio.sleep(dice.choice((0, dice.uniform(0, 0.001), dice.uniform(0, 0.01))))
+            tasks = [asyncio.create_task(work()) for _ in range(rng.randint(1, 4))]
+            await asyncio.sleep(rng.choice((0, rng.uniform(0, 0.001), rng.uniform(0, 0.01))))
             cancelled += sum(task.cancel() for task in tasks)
             await asyncio.wait(tasks)
             begin_s = time.monotonic()
             async with new_lock(NAME):
                 worst_s = max(worst_s, time.monotonic() - begin_s)
-    common.tell(cancelled, [], count=cancelled, next_us=1e6 * worst_s)
+    common.report(cancelled, [], count=cancelled, next_us=1e6 * worst_s)
 
 
 def program(way: str, urls: list[str]) -> None:
-    """Its last line says when it begins to end."""
+    """Hold the lock, print the time, and exit without releasing it."""
     _client, new_lock = common.connect("redlock", urls)
     lock = new_lock(NAME)
     lock.acquire()
@@ -68,7 +68,7 @@ def end_programs(seconds: float, urls: list[str]) -> None:
                     free_s = time.monotonic()
                 worst_s = max(worst_s, free_s - float(running.stdout.readline()))
             programs += 1
-    common.tell(programs, [], free_us=1e6 * worst_s)
+    common.report(programs, [], free_us=1e6 * worst_s)
 
 
 def main() -> None:

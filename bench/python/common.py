@@ -1,6 +1,6 @@
 """What the Python programs of the benchmarks share: connecting, and reporting to bench.py.
 
-Without bench.py, as under a profiler, give them /dev/null as input.
+To run one without bench.py, for example under a profiler, redirect its input from /dev/null.
 """
 
 import functools
@@ -10,27 +10,27 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-PATIENCE_S = 20  # For those that wait, after the lock was released.
+PATIENCE_S = 20  # How long the waiters have to get their turns after the lock is released.
 
 
 def wait(moment: str) -> None:
-    """As driver_wait() of c/driver_protocol.h."""
+    """Announce a phase and wait for bench.py, like driver_wait() in c/driver_protocol.h."""
     print(moment, flush=True)
     sys.stdin.readline()
 
 
-def tell(cycles: int, errors: list[str], **figures: float) -> None:
+def report(cycles: int, errors: list[str], **figures: float) -> None:
     first = errors[0] if errors else ""
-    told = {"cycles": cycles, "errors": len(errors), "first_error": first, "figures": figures}
-    print(json.dumps(told), flush=True)
+    result = {"cycles": cycles, "errors": len(errors), "first_error": first, "figures": figures}
+    print(json.dumps(result), flush=True)
 
 
 def connect(
     library: str, urls: list[str], is_async: bool = False, lease_s: int = 10
 ) -> tuple[Any, Callable[..., Any]]:
-    """A client, and what makes a lock from its name. A machine need not have both libraries."""
+    """Return a client, and a function that creates its locks. Imports only the chosen library."""
     if library == "redis-py":
-        # By its name, since mypy would ask for the types of redis-py.
+        # Imported dynamically, because mypy would require type stubs for redis-py.
         redis = importlib.import_module("redis.asyncio" if is_async else "redis")
         client: Any = redis.Redis.from_url(*urls)
         return client, functools.partial(client.lock, timeout=lease_s)

@@ -1,9 +1,9 @@
-"""Acquire and release, each time with a new lock object, as the users of a library write it.
+"""Measures cycles of acquire and release, each with a new lock object, as in typical programs.
 
 usage: cycles.py redis-py|redlock threads|asyncio AT_ONCE SECONDS URL...
 
-Each thread or task has names of its own, and another one in each cycle. A single thread is the main
-one.
+Each thread or task uses a new, unique name in every cycle. With a single thread, the work runs on
+the main thread.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ MakeLock = Callable[..., Any]
 
 
 class Meter:
-    """Measures what is done inside of `with`. All threads of the process count."""
+    """Measures the wall time of a `with` block, and the CPU time of all threads during it."""
 
     cycles = 0
 
@@ -36,7 +36,7 @@ class Meter:
         common.wait("end")
         if kind is None:
             each_us = 1e6 / self.cycles
-            common.tell(self.cycles, [], wall_us=wall_s * each_us, cpu_us=cpu_s * each_us)
+            common.report(self.cycles, [], wall_us=wall_s * each_us, cpu_us=cpu_s * each_us)
 
 
 def names(worker: int) -> Callable[[], str]:
@@ -45,7 +45,7 @@ def names(worker: int) -> Callable[[], str]:
 
 
 def in_threads(client: Any, new_lock: MakeLock, at_once: int, seconds: float) -> None:
-    everyone = threading.Barrier(at_once)  # So that each thread is one worker.
+    everyone = threading.Barrier(at_once)  # Forces the pool to give each worker its own thread.
     meter = Meter()
 
     def work(name: Callable[[], str], seconds: float) -> int:

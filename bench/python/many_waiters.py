@@ -1,8 +1,8 @@
-"""Many wait for one lock in one process: what that costs, and whether each gets its turn.
+"""Measures the cost of many waiters for one lock in one process, and whether each gets its turn.
 
 usage: many_waiters.py redis-py|redlock asyncio|gevent|eventlet WAITERS SECONDS URL...
 
-They wait for so many seconds. Then the lock is released, and each is to hold it for a moment.
+They wait for SECONDS. Then the lock is released, and each waiter holds it briefly.
 """
 
 import importlib
@@ -15,7 +15,7 @@ from typing import Any
 import common
 
 NAME = "bench:one-for-all"
-LEASE_S = 60  # For so long the lock has to be held, at the most.
+LEASE_S = 60  # Long enough to hold the lock throughout the wait.
 SETTLE_S = 0.5
 
 
@@ -28,8 +28,8 @@ def memory_mib() -> float:
     return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
-class Course:
-    """What is seen from the first waiter to the last one."""
+class Progress:
+    """Collects the figures of one run, from the first waiter to the last."""
 
     def __init__(self, waiters: int) -> None:
         self.figures: dict[str, float] = {}
@@ -60,53 +60,53 @@ class Course:
         self.is_held = False
         self.served += 1
 
-    def goes_on(self) -> bool:
+    def is_running(self) -> bool:
         late = time.monotonic() > self.release_s + common.PATIENCE_S
         return not late and self.served + len(self.errors) < self.waiters
 
-    def tell(self) -> None:
+    def report(self) -> None:
         self.figures["served"] = self.served
         if self.served == self.waiters:
             self.figures["all_us"] = 1e6 * (time.monotonic() - self.release_s)
-        common.tell(self.served, self.errors, **self.figures)
+        common.report(self.served, self.errors, **self.figures)
 
 
 def in_tasks(library: str, urls: list[str], waiters: int, seconds: float) -> None:
-    import asyncio  # Not before the others have replaced what it imports.
+    import asyncio  # Not at the top, because gevent and eventlet must monkey-patch first.
 
-    async def wait(course: Course, lock: Any) -> None:
+    async def wait(progress: Progress, lock: Any) -> None:
         try:
             async with lock:
-                course.enter()
+                progress.enter()
                 await asyncio.sleep(0)
-                course.leave()
-        except Exception as trouble:
-            course.errors.append(repr(trouble))
+                progress.leave()
+        except Exception as error:
+            progress.errors.append(repr(error))
 
     async def run() -> None:
         client, new_lock = common.connect(library, urls, is_async=True, lease_s=LEASE_S)
         async with client:
             keeper = new_lock(NAME)
             await keeper.acquire()
-            course = Course(waiters)
-            tasks = [asyncio.create_task(wait(course, new_lock(NAME))) for _ in range(waiters)]
+            progress = Progress(waiters)
+            tasks = [asyncio.create_task(wait(progress, new_lock(NAME))) for _ in range(waiters)]
             await asyncio.sleep(SETTLE_S)
-            course.all_wait()
+            progress.all_wait()
             await asyncio.sleep(seconds)
-            course.before_release()
+            progress.before_release()
             await keeper.release()
-            course.after_release()
-            while course.goes_on():
+            progress.after_release()
+            while progress.is_running():
                 await asyncio.sleep(0.01)
-            course.tell()
+            progress.report()
         for task in tasks:
-            task.cancel()  # Only some that had no turn in time are left.
+            task.cancel()  # Affects only the tasks that did not get a turn in time.
 
     asyncio.run(run())
 
 
 def in_greenlets(kind: str, library: str, urls: list[str], waiters: int, seconds: float) -> None:
-    """As in programs that have all of Python give way to other greenlets."""
+    """Run the waiters as greenlets, with the standard library monkey-patched."""
     green: Any = importlib.import_module(kind)
     if kind == "gevent":
         importlib.import_module("gevent.monkey").patch_all()
@@ -116,27 +116,27 @@ def in_greenlets(kind: str, library: str, urls: list[str], waiters: int, seconds
     def wait(lock: Any) -> None:
         try:
             with lock:
-                course.enter()
+                progress.enter()
                 green.sleep(0)
-                course.leave()
-        except Exception as trouble:
-            course.errors.append(repr(trouble))
+                progress.leave()
+        except Exception as error:
+            progress.errors.append(repr(error))
 
     client, new_lock = common.connect(library, urls, lease_s=LEASE_S)
     keeper = new_lock(NAME)
     keeper.acquire()
-    course = Course(waiters)
+    progress = Progress(waiters)
     for _ in range(waiters):
         green.spawn(wait, new_lock(NAME))
     green.sleep(SETTLE_S)
-    course.all_wait()
+    progress.all_wait()
     green.sleep(seconds)
-    course.before_release()
+    progress.before_release()
     keeper.release()
-    course.after_release()
-    while course.goes_on():
+    progress.after_release()
+    while progress.is_running():
         green.sleep(0.01)
-    course.tell()
+    progress.report()
     client.close()
 
 

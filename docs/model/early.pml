@@ -1,11 +1,11 @@
-/* early.pml - early votes of nodes that have run for long, but were first seen a moment ago.
+/* early.pml - early votes of nodes that have a long uptime, but were first seen a moment ago.
  *
  * Time passes in ticks, as in lease.pml. Each node has two countdowns: young, from the start of its
- * process, and guard, from the first log-in. A young node does not vote. After that, its vote is
- * early until the guard is over. A round is won by a majority of ordinary votes, or by all nodes.
+ * process, and guard, from the first login. A young node does not vote. After that, its vote is
+ * early until the guard expires. A round is won by a majority of ordinary votes, or by all nodes.
  *
- * Clients here ask every node that is not young. Those of lib/core/early_votes.c ask fewer, and older
- * clients ask none in its guard. Both are covered, since a command may never be executed.
+ * The clients of this model ask every node that is not young. lib/core/early_votes.c asks fewer,
+ * and older clients ask no guarded node. Both are covered, since a command may never be executed.
  *
  * Attempt 0 has a short TTL, and renews once, with repair. Attempt 1 has the longest TTL. A command
  * is executed at any time while its round is open. At the start, any number of nodes are unused.
@@ -47,7 +47,7 @@
 #ifndef YOUNG
 #define YOUNG MAX
 #endif
-#define UNSEEN (MAX + 1)        /* As a guard: no client has logged in yet. */
+#define UNSEEN (MAX + 1)        /* The value of guard until a client has logged in. */
 #define ALL ((1 << N) - 1)
 #define BIT(n) (1 << (n))
 #define COUNT(set) (((set) & 1) + (((set) >> 1) & 1) + (((set) >> 2) & 1) + (((set) >> 3) & 1))
@@ -93,14 +93,14 @@
 byte owner[N], life[N], young[N], guard[N], crashes, replaced;
 byte phase[2], age[2], valid[2];
 byte got[2], early[2];  /* Sets: the nodes that have voted, and those whose vote is early. */
-byte sure[N];   /* Attempt 0: ticks for which its last vote there binds the node. */
+byte sure[N];   /* Ticks for which attempt 0's last vote from a node binds that node. */
 byte wait[2 * N];       /* By attempt and node: ticks until its early vote becomes ordinary. */
 bit renewed, began_used;
 hidden byte i;
 
 inline forget(n) { owner[n] = 0; life[n] = 0; guard[n] = UNSEEN }
 
-/* What lib/core/votes.c makes of a grant. */
+/* Counts a grant as lib/core/votes.c does. */
 inline vote(a, n) {
 	if :: guard[n] == UNSEEN -> guard[n] = MAX :: else fi;
 	if

@@ -1,33 +1,36 @@
-/* history.pml - one node, and whether its age at the first log-in is believed.
+/* history.pml - one node, and whether its age at the first login can be trusted.
  *
  * The node grants a lease of TTL ticks, and may forget that it did: it restarts, empty or from a
  * snapshot; it is flushed; it goes back to older data and has its incarnation deleted; or a replica
- * takes over. Its statistics may be reset. The log-in that begins born records the node's history
- * (history.lua), and lib/core/history.c turns that into an age. Older clients record nothing,
- * clients of both kinds log in in any order, and the record may expire.
+ * takes over. Its statistics may be reset. The login that sets born, the start of the incarnation,
+ * records the node's history (history.lua), and lib/core/history.c turns that into an age. Older
+ * clients record nothing, clients of both kinds log in in any order, and the record may expire.
  *
- * Checked: whenever a client believes the node, it has forgotten no lease that is not over.
+ * Checked: whenever a client trusts the node, the node has forgotten no unexpired lease.
  *
  *   NO_FLUSH, NO_RESET, NO_REPLICA, NO_LIVES    that sign of lost data is ignored
- *   NO_RECORD    every log-in judges the statistics, not only the one that begins born
- *   ANY_RECORD   a record of another process or another born is believed
+ *   NO_RECORD    every login evaluates the statistics, not only the one that sets born
+ *   ANY_RECORD   a record for another process or another value of born is trusted
  *   STEP         the clock is set forward after a restart
  *   TICKS        ... and the age is limited by the ticks of the node's timer, as from Redis 7.2
  *   WIPE         the lock and all of the library's keys are deleted by hand
- *   REPLACE      a server that has run for long takes over the address
+ *   REPLACE      a server with a long uptime takes over the address
  *   HEARD        ... and the first client to log in was connected to the old one until then */
 #define TTL 2
 #define OLDER(x) if :: x < TTL -> x++ :: else fi
 #define LESS(x) if :: x > 0 -> x-- :: else fi
 
 byte process = 1, events;
-byte uptime = TTL, ticks = TTL;         /* By the wall clock, and counted. */
-bit flushed, timed, reset, replica;     /* What INFO says. */
-bit heard;                              /* The next client knew the server before this one. */
-byte granted, forgotten;                /* Ticks left of the leases it has, and has lost. */
-/* The incarnation (whose 0: none), its lives, and the record; and the same in the snapshot. */
+byte uptime = TTL, ticks = TTL;         /* The age by the wall clock, and by the node's timer. */
+bit flushed, timed, reset, replica;     /* What INFO reports. */
+bit heard;                              /* The next client was connected to the previous server. */
+/* Ticks left of the leases that the node has, and of those that it has lost. */
+byte granted, forgotten;
+/* The incarnation (whose is its process, or 0 if there is none), the lives key and the history
+ * record. The disk_ variables are their copies in the snapshot. */
 byte whose, born, record, disk_whose, disk_born, disk_record;  /* record: 1 + age, or 0. */
-bit lives, fits, life_promoted, disk_lives;     /* fits: the record is of this process and born. */
+/* fits is set if the record matches this process and born. */
+bit lives, fits, life_promoted, disk_lives;
 
 #ifdef TICKS
 #define AGE (uptime < ticks -> uptime : ticks)
@@ -70,7 +73,7 @@ inline other_process() {
 }
 inline empty_it() { whose = 0; born = 0; record = 0; lives = 0; fits = 0; life_promoted = 0 }
 
-/* new: the client knows early votes. */
+/* new is set if the client supports early votes. */
 inline log_in(new) {
 	if
 	:: whose != process || life_promoted != replica ->

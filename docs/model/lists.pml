@@ -1,34 +1,34 @@
 /* lists.pml - leases while clients move from an old list of nodes to a new one.
  *
- * In step 1 a client needs a majority of the old list, in step 2 a majority of each,
- * in step 3 a majority of the new one. Clients go from step to step, and back, one by
- * one. So at any time they are in 2 and in one other, or all in 2; and from the last
- * client in 1 to the first one in 3, or back, a TTL has to pass.
+ * In step 1 a client needs a majority of the old list, in step 2 a majority of each list, and in
+ * step 3 a majority of the new list. Clients move between steps one at a time, in either direction.
+ * At any time, each is in step 2 or in the one other step that is in use. A TTL has to pass between
+ * the last client leaving step 1 and the first entering step 3, and vice versa.
  *
- * Time, nodes and commands are as in lease.pml: a tick takes one from every countdown,
- * and a command is executed any time after it was sent, or never. Two clients make one
- * attempt each. They change their step whenever they like: before it, under way, and
- * while they hold the lease. Votes count by the lists that were asked, or by those that
- * are in use now. Client 0 renews: it extends its keys, and sets those that are missing.
- * A client that dies or sleeps is one that does nothing more; its lease stays.
+ * Time, nodes and commands are as in lease.pml: a tick decrements every countdown, and a command is
+ * executed any time after it was sent, or never. Two clients make one attempt each. They may change
+ * their step before the attempt, during it, and while they hold the lease. Votes are counted
+ * against the lists that were asked, or against the current lists. Client 0 renews: it extends its
+ * keys, and sets those that are missing. A client that crashes or is paused just takes no further
+ * action, and its lease remains.
  *
- * Checked: no client comes to hold the lease, or renews it, while the other one's is
- * valid. So when one of them is over nothing can go wrong any more.
+ * Checked: no client acquires or renews the lease while the other client's lease is valid. The
+ * search therefore stops once either client has finished.
  *
- * The lists: one node gets two more. Or
+ * By default, a list of one node grows to three. The alternatives are:
  *   APART                       three others replace it
  *   REPLACE                     one of three nodes is replaced
  *   FIVE                        two of three nodes are replaced
  *   GROW                        three nodes get a fourth one
  *
- * The rules, each of which can be broken (or its danger added):
+ * Parameters, and switches that break a rule or add a hazard:
  *   TTL=n                       ticks that a key lives
  *   EXTEND=n                    client 0 may renew its lease n times
  *   TOGETHER                    step 2 needs a majority of all nodes, not of each list
  *   DIRECT                      step 2 is left out: clients are in 1 and 3
  *   WAIT=n                      ticks from the last client in step 1 to the first in 3
- *   CRASHES=n                   so many times a node restarts empty
- *   GUARD=n                     it does not vote for n ticks then */
+ *   CRASHES=n                   how often a node restarts empty
+ *   GUARD=n                     a restarted node does not vote for n ticks */
 #ifndef TTL
 #define TTL 2
 #endif
@@ -45,7 +45,7 @@
 #define GUARD 0
 #endif
 
-/* Sets of nodes: 0 is the lowest bit. */
+/* Sets of nodes are bit masks, with node 0 in the lowest bit. */
 #if defined(APART)
 #define N 4
 #define OLD 1
@@ -79,19 +79,20 @@
 #endif
 
 /* Nodes. */
-byte owner[N], life[N]; /* Client + 1; 0: no key. */
+byte owner[N], life[N]; /* owner is the client + 1, or 0 if there is no key. */
 byte guard[N], crashes;
 
-/* Clients, with one attempt each: sets of nodes where a command is on its way, and that granted it. */
-byte asked[2];          /* Its step when the attempt began. */
+/* Clients, with one attempt each. set has the nodes with a pending command, and got those that have
+ * granted it. */
+byte asked[2];          /* The client's step when the attempt began. */
 byte set[2], got[2];
-byte age[2];            /* Ticks since it began. */
-byte valid[2];          /* Ticks of validity left; 0: not held. */
+byte age[2];            /* Ticks since the attempt began. */
+byte valid[2];          /* Ticks of validity left, or 0 if the lease is not held. */
 bit open[2];            /* Votes still count. */
-bit over[2];            /* It does not hold the lease, and never will. */
+bit over[2];            /* The client does not hold the lease, and never will. */
 
-byte other;             /* The step that clients may be in, but for 2; 2: none. */
-byte wait;              /* Ticks until there may be one. */
+byte other;             /* The step in use besides step 2, or 2 if there is none. */
+byte wait;              /* Ticks until clients may leave step 2. */
 
 /* Client 0, renewing. */
 byte extend, extended;
@@ -132,7 +133,7 @@ inline restart(n) {
 	printf("node %d restarts empty\n", n)
 }
 
-/* Nodes in the same lists are alike: number them in the order in which they grant client 0. */
+/* Nodes in the same lists are interchangeable, so let them grant client 0 in order. */
 #define ALIKE(n) ((OLD & BIT(n)) == 0 -> (NEW & ~OLD) : ((NEW & BIT(n)) == 0 -> (OLD & ~NEW) : (OLD & NEW)))
 #define EARLIER(n) (ALIKE(n) & (BIT(n) - 1))
 
@@ -237,7 +238,7 @@ inline extend_over() {
 	extend_asked = 0
 }
 
-/* Of the lists that were asked, or of those in use. */
+/* Whether the votes are a quorum of the lists that were asked, or of lists that are in use. */
 #define WINS(votes, asked) \
 	(ENOUGH(votes, asked) || (MAY_BE_IN(1) && ENOUGH(votes, 1)) || (MAY_BE_IN(2) && ENOUGH(votes, 2)) || \
 	 (MAY_BE_IN(3) && ENOUGH(votes, 3)))

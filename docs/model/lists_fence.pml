@@ -1,26 +1,25 @@
 /* lists_fence.pml - fencing tokens while clients move from an old list of nodes to a new one.
  *
- * Clients use the old list, then both, then the new one: steps 1, 2 and 3. What is
- * granted in step 2 is known to a majority of each list, so tokens go on rising from
- * one step to the next. But a name that is not locked in step 2 leaves no token on
- * the new nodes. So they need another reason to refuse what the old ones gave.
+ * Clients use the old list, then both, then the new one: steps 1, 2 and 3. A token that is granted
+ * in step 2 is known to a majority of each list, so tokens keep increasing from one step to the
+ * next. However, a name that is not locked in step 2 leaves no token on the new nodes, which
+ * therefore need another way to refuse the tokens that the old nodes have granted.
  *
- * As in fence.pml a key may vanish at any moment: so there are none here, and a node
- * looks at the token alone. A command may take any time, and an attempt may propose
- * any token; a node refuses those more than DELTA ahead of its clock. When no client
- * is in step 1 any more, an attempt that was made there still counts for a TTL: its
- * client may only have slept, or a command may have been on its way.
+ * As in fence.pml, a key may vanish at any moment, so the model has no keys, and a node checks only
+ * the token. A command may take any time, and an attempt may propose any token; a node refuses
+ * those more than DELTA ahead of its clock. After the last client has left step 1, an attempt from
+ * that step still counts for a TTL, because its client may have been paused or a command delayed.
  *
  * Checked, at each success: its token is above that of every success that was
  * complete when it began, and no other lease has it.
  *
- * The rules, each of which can be broken (or its danger added):
- *   MORE                        the one node gets two more; else another replaces it
+ * Parameters, and switches that break a rule or add a hazard:
+ *   MORE                        the single node gets two more; by default, another replaces it
  *   FOUR                        one of three is replaced by way of four: step 2 is one list of all
  *   A=n                         attempts
  *   AHEAD=n                     clocks of nodes differ by 0 or n
  *   WAIT=n                      time from the end of step 1 to the start of step 3
- *   WINDOW=n                    a node refuses what is not above its clock + DELTA - n
+ *   WINDOW=n                    a node refuses tokens up to its clock + DELTA - n
  *   WINDOW_UNKNOWN              ... only if it has no token of that name
  *   LATE=n                      how long an attempt counts after the end of its step
  *   BACK                        from step 3 clients go back to 2, and to 1 */
@@ -69,21 +68,21 @@
 #endif
 
 /* Nodes. */
-byte fence[N];          /* 0: none. */
-byte ahead[N];          /* Of the time; its clock is the sum. */
+byte fence[N];          /* The stored token, or 0 if there is none. */
+byte ahead[N];          /* How far the node's clock is ahead of time. */
 byte time;
 
-/* Steps that clients may be in: 1 and 2; 2; 2 and 3; then back: 2; 1 and 2. */
+/* In phases 0 to 4, clients may be in steps 1 and 2; 2; 2 and 3; 2; and 1 and 2. */
 byte phase;
 byte left;              /* When the last client left step 1, or 3. */
 
-/* Attempts: sets of nodes where a command is on its way, and that granted it. */
+/* Attempts. acquire has the nodes with a pending command, and got those that have granted it. */
 byte step[A], token[A];
 byte acquire[A], got[A];
-byte before[A];         /* Greatest token of the successes when it began. */
-byte ends[A];           /* From when on it does not count; 0: its step is still in use. */
+byte before[A];         /* The value of best when the attempt began. */
+byte ends[A];           /* When the attempt stops counting, or 0 while its step is in use. */
 byte best;              /* Greatest token of any success. */
-int used;               /* Set of tokens that successes had. */
+int used;               /* The set of tokens of successful attempts. */
 
 #define CLOCK_OF(n) (time + ahead[n])
 

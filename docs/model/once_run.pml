@@ -1,4 +1,4 @@
-/* once_run.pml - unless_held: may a waiting machine still run the job?
+/* once_run.pml - unless_held: when a waiting machine may still run the job.
  *
  * A winner holds its lease for HOLD ticks, and restores its keys meanwhile. Another machine reads the
  * nodes one after the other. Any read may fail, and a node without the winner's key may show that of
@@ -52,7 +52,7 @@ byte doubtful, reconnected, age;
 mtype rival;
 bool started, final;
 
-/* Its look, which reads the node in at next; and the notes of the judge. */
+/* The machine's current look (at is the next node to read), and the state of the assertions. */
 byte at, look_age, refusers, read, read_early, of_winner, of_attempt;
 bool in_lease, met, bound, doubted;
 

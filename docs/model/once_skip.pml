@@ -1,4 +1,4 @@
-/* once_skip.pml - unless_held: may a machine skip the job?
+/* once_skip.pml - unless_held: when a machine may skip the job.
  *
  * Two machines make TRIES attempts each. Every attempt fails, even with a quorum, and its commands
  * may arrive at any later time. A machine skips the job if it sees the other's keys on a quorum
@@ -76,7 +76,7 @@ end:	do
 		fi; n = 0; t = 0 }
 	/* The second look begins. */
 	:: d_step { !before && ENOUGH(voters) && WITHDRAWN -> before = voters; voters = 0 }
-	/* It ends, or the rival is forgotten. */
+	/* The second look finishes, or the rival is forgotten. */
 	:: d_step { rival -> skipped = ENOUGH(before & voters) != 0; skips = skips + skipped;
 #ifdef REACH
 		assert(skips == 0);

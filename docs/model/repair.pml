@@ -15,7 +15,7 @@
  *   renewal        where the same commands would give a plain lease a quorum, the fenced lease
  *                  of client 0 has one too
  *
- * The rules, each of which can be broken (or its danger added):
+ * Parameters, and switches that break a rule or add a hazard:
  *   TTL=n, T=n     ticks that a key lives; tokens are 1 to n
  *   OLD=c          client c is of version 0.3.0. Its script refuses a repair below the stored
  *                  token. It then repairs under that token, and the key *blocks*: it is no vote
@@ -51,19 +51,19 @@
 #define AT_LEAST(t) ((fence[0] >= (t)) | (fence[1] >= (t)) << 1 | (fence[2] >= (t)) << 2)
 
 /* Nodes. */
-byte owner[N], life[N]; /* Client + 1; 0: no key. */
+byte owner[N], life[N]; /* owner is the client + 1, or 0 if there is no key. */
 byte fence[N];          /* The stored token, or else the floor. */
-byte guard;             /* Of node 0. */
+byte guard;             /* Ticks left of node 0's restart guard. */
 bit crashed, forgot;    /* Node 0 has restarted; it has stored no token since. */
 
 /* Clients. */
-byte token[2];          /* 0: it has not begun. */
+byte token[2];          /* 0 until the client's attempt has begun. */
 bit won[2];
 byte valid[2];          /* Ticks of validity left. */
-byte round[2];          /* The validity that the open round would give; 0: there is none. */
+byte round[2];          /* The validity that the open round would give, or 0 if there is none. */
 byte yes[2];            /* The set of nodes that have voted in that round. */
-byte plain;             /* ... that would have, if the lease of client 0 were plain. */
-byte sure[2];           /* Ticks for which it knows that node 0 has promised to keep its key. */
+byte plain;             /* The nodes that would have voted if client 0's lease were not fenced. */
+byte sure[2];           /* Ticks for which the client knows that node 0 must keep its key. */
 byte last;              /* The token of the last winner. */
 
 /* The old client. */
@@ -123,7 +123,7 @@ inline vote(c, n, heard) {
 	fi
 }
 
-/* Before a vote of client 0, or a refusal. */
+/* Updates plain. Call it before a vote or a refusal. */
 inline vote_plain(c, n, heard) {
 	if
 	:: c == 0 && heard && MAY_VOTE(c, n) -> plain = plain | BIT(n)
@@ -145,7 +145,7 @@ inline run_extend(c, n, heard) {
 	vote(c, n, heard)
 }
 
-/* Under the token in sent. */
+/* The repair carries the token in the variable sent. */
 inline run_repair(c, n, heard) {
 	vote_plain(c, n, heard);
 	if

@@ -1,8 +1,8 @@
 /* term.pml - a node that is a group: two servers, three witnesses and two clients.
  *
- * Time passes in ticks, as in lease.pml. Epoch e belongs to server e % 2. A failover may come at any
- * time and needs no election. The new master has a copy of the key or not, and the old one goes on
- * granting for ever. Each witness hears of an epoch at any time, or never.
+ * Time passes in ticks, as in lease.pml. Epoch e belongs to server e % 2. A failover may come at
+ * any time and needs no election. The new master may or may not have a copy of the key, and the old
+ * one keeps granting forever. Each witness learns of an epoch at any time, or never.
  *
  * A client confirms a master when two witnesses name the same epoch, each at a time of its own. Its
  * login begins a term, unless the server has one for that epoch. A command is executed, and its
@@ -19,7 +19,7 @@
  *   CRASHES=n    how often a server restarts empty
  *   FAST=n       the servers' clocks gain n ticks; leases and trust are shorter by that much
  *   ONE          one witness is believed
- *   FOREVER      trust does not end
+ *   FOREVER      trust never expires
  *   ANSWERED     trust counts from the last witness's answer, not from the question
  *   SENT         trust is tested when a command is sent, not when its answer is read
  *   SHORT        the guard does not include the time of trust
@@ -89,7 +89,7 @@
 #ifdef ANY_LEASE
 #define OUTLASTS(c) true
 #else
-/* The last TTL of the guard begins when all trust in the old master is over. */
+/* The last TTL of the guard begins when all trust in the old master has expired. */
 #define OUTLASTS(c) (valid[c] + TTL > guard[c])
 #endif
 #ifdef CLUSTER
@@ -113,10 +113,11 @@
 #define MATTERS (ALIVE(0) && ALIVE(1))
 
 byte epoch, crashes, gained, polls, view[3];
-byte owner[2], life[2], term[2], wait[2];       /* Servers. wait: what is left of the guard. */
+byte owner[2], life[2], term[2], wait[2];       /* Servers. wait is the rest of the guard. */
 byte confirmed[2], trust[2], guard[2], valid[2];        /* Clients. */
-byte first[2], said[2], vouches[2];     /* The witness that has answered first, and for how long. */
-byte phase[2], rounds[2], left[2];      /* left: the validity that the open round would give. */
+/* The first witness to answer, the epoch that it named, and for how long that answer counts. */
+byte first[2], said[2], vouches[2];
+byte phase[2], rounds[2], left[2];      /* left is the validity that the open round would give. */
 bit up[2];
 /* In a Cluster: for how long a majority has known epoch 1, and what has happened to server 0. */
 byte deposed, unbroken[2];

@@ -80,7 +80,7 @@ class Writer:
         return WORD.sub(self.word, " ".join(text.split()))
 
     def term(self, term: str) -> str:
-        """Of an entry in a comment: a topic, a phrase, or code."""
+        """Format the term of a list entry, which is a topic, a phrase or code."""
         if re.fullmatch(r"[A-Z][a-z]+", term):
             return f"**{term}**"
         return self.marked(term) if " " in term or term in self.links else f"`{term}`"

@@ -130,7 +130,7 @@ class Page:
 
 
 def bare(comment: str) -> str:
-    """Without what makes it a comment."""
+    """Strip the comment markers."""
     lines = [re.sub(r"^\s*(\*+|//) ?", "", line).rstrip() for line in comment.split("\n")]
     return "\n".join([lines[0].lstrip(" "), *lines[1:]]).strip("\n ")
 
@@ -139,8 +139,8 @@ def one_line(code: str) -> str:
     return re.sub(r"\s+", " ", code).replace("( ", "(").strip()
 
 
-def parted(code: str) -> tuple[str, str, str]:
-    """Before, in and after the name: of a function, a pointer to one, or a variable."""
+def split_at_name(code: str) -> tuple[str, str, str]:
+    """Split the declaration of a function, function pointer or variable around its name."""
     found = re.search(r"\(\*(\w+)\)|(operator\W+|\w+)\(|(\w+)(?:\[\w+\])?(?: = \w+)?$", code)
     if not found or not found.lastindex:
         return "", code, ""
@@ -149,12 +149,12 @@ def parted(code: str) -> tuple[str, str, str]:
 
 
 def members(body: str) -> list[Member]:
-    """Each with its comment."""
+    """Parse the body of a struct or enum into its members and their comments."""
     found: list[Member] = []
     before, end = "", 0
     for piece in MEMBER.finditer(body):
         if piece["comment"] is None:
-            found.append(Member(*parted(one_line(piece["code"])), before))
+            found.append(Member(*split_at_name(one_line(piece["code"])), before))
             before = ""
         elif found and "\n" not in body[end:piece.start()]:
             found[-1] = found[-1]._replace(text=bare(piece["comment"]))
@@ -172,7 +172,7 @@ def errors(value: str) -> list[Member]:
 
 
 def add(entry: Entry, piece: re.Match[str]) -> None:
-    """What the piece declares; nothing, if it is of no use to a reader."""
+    """Add a declaration to the entry, unless it is of no interest to readers."""
     if piece["type"]:
         entry.title = piece["type"]
         entry.members = members(piece["body"])
@@ -190,11 +190,11 @@ def add(entry: Entry, piece: re.Match[str]) -> None:
         entry.text = ""
     elif piece["code"].startswith("REDLOCK_API"):
         code = one_line(piece["code"].removeprefix("REDLOCK_API"))
-        entry.functions.append(parted(code)[1])
+        entry.functions.append(split_at_name(code)[1])
         entry.prototypes.append(code)
     elif piece["code"].startswith("typedef"):
         code = one_line(piece["code"])
-        entry.title = parted(code)[1]
+        entry.title = split_at_name(code)[1]
         entry.prototypes.append(code)
 
 
@@ -230,11 +230,11 @@ def read_cpp(page: Page, text: str) -> None:
             if code.startswith(("class", "struct")):
                 page.entries.append(Entry(f"redlock::{code.split()[1]}", bare(piece["comment"])))
         elif is_public:
-            page.entries[-1].members.append(Member(*parted(code), bare(piece["comment"])))
+            page.entries[-1].members.append(Member(*split_at_name(code), bare(piece["comment"])))
 
 
-def with_parts(header: pathlib.Path) -> str:
-    """A header in C++ is made of others, which have no page of their own."""
+def with_includes(header: pathlib.Path) -> str:
+    """Read a header, and inline the C++ headers that it includes, which have no pages."""
     return CPP_PART.sub(
         lambda found: header.with_name(found[1]).read_text(encoding="utf-8"),
         header.read_text(encoding="utf-8"),
@@ -242,14 +242,14 @@ def with_parts(header: pathlib.Path) -> str:
 
 
 def read(header: pathlib.Path) -> list[Page]:
-    text = with_parts(header)
+    text = with_includes(header)
     is_c = header.suffix == ".h"
     marks = [*PAGE.finditer(text)]
     if not marks:
         return []
     pages = [Page(mark[1], mark[2], header.name) for mark in marks]
     first = re.match(r"/\*.*?\*/|(//[^\n]*\n)+", text, re.DOTALL)
-    if first:  # But for its first line, which is for those that look into the file.
+    if first:  # Skip its first line, which is only for readers of the header.
         overview = next((page for page in pages if page.name == "libredlock"), pages[0])
         overview.opening = bare(first[0].strip("/*\n").partition("\n")[2])
     ends = [mark.start() for mark in marks[1:]] + [len(text)]
@@ -259,7 +259,7 @@ def read(header: pathlib.Path) -> list[Page]:
 
 
 def blocks(comment: str) -> Iterator[tuple[str, str, str]]:
-    """The parts of a comment: their kind ("text", "entry" or "code"), an entry's term, the text."""
+    """Split a comment into (kind, term, text), where kind is "text", "entry" or "code"."""
     found: list[tuple[str, list[str]]] = []
     for line in re.sub(r"(?<=\n)\n(?=\t)", "\t\n", comment).split("\n"):
         kind = "code" if line.startswith("\t") else "entry" if line.startswith("  ") else "text"
@@ -286,7 +286,7 @@ def blocks(comment: str) -> Iterator[tuple[str, str, str]]:
 
 
 def prototype(code: str, width: int = WIDTH) -> str:
-    """As wide as a terminal, with the arguments below each other if there is room."""
+    """Wrap a prototype, and align its arguments with the parenthesis if they fit."""
     start, _, arguments = code.partition("(")
     if code.startswith("typedef"):
         start, _, arguments = code.partition(")(")
@@ -294,7 +294,7 @@ def prototype(code: str, width: int = WIDTH) -> str:
     indent = " " * (len(start) + 1)
     if max(map(len, arguments.split(", "))) + len(indent) > width:
         indent = " " * 8
-    # Only a comma ends a line.
+    # Break lines only after a comma.
     code = re.sub(r"(?<!,) ", "\N{NO-BREAK SPACE}", code)
     code = textwrap.fill(
         code, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
@@ -307,7 +307,7 @@ def escaped(text: str) -> str:
 
 
 class Writer:
-    """One page; it knows which functions stand on which page."""
+    """Writes one page as scdoc, with references to the functions on other pages."""
 
     def __init__(self, page: Page, pages: list[Page]) -> None:
         self.page = page
@@ -383,7 +383,7 @@ class Writer:
 
 
 def sources(headers: list[pathlib.Path]) -> dict[str, str]:
-    """Each page by its name."""
+    """Return the scdoc source of each page, keyed by its name."""
     pages = [page for header in headers for page in read(header)]
     return {page.name: str(Writer(page, pages)) for page in pages}
 

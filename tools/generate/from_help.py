@@ -1,18 +1,18 @@
 #!/usr/bin/env python3
-"""Make the source of redlock(1), for scdoc, from the texts of --help.
+"""Generate the scdoc source of redlock(1) from the texts of --help.
 
 usage: from_help.py FRAME HELP...
 
-FRAME is the page, with a comment such as "; help: verbs" in place of each part that is made here.
+FRAME is the page's template, with a comment such as "; help: verbs" for each generated part.
 HELP is cli/help/redlock.txt, and the file of each verb in the order of the page.
 
 In a help file, a line that begins with "#" is a comment, and an empty line ends a block. The first
 block of a verb is its synopsis. Then:
 
     Title:                      a heading, if it is the first line of its block
-      --option VALUE  Text,     an entry: two blanks before the term, and two or more behind it
+      --option VALUE  Text,     an entry: two spaces before the term, and two or more after it
                       more.
-        redlock run ...         code: four blanks
+        redlock run ...         code: four spaces
 
 All else is prose. Options are set in bold, and the words in capitals of a synopsis or an option in
 italics. The line that points to 'redlock --help' is left out.
@@ -27,7 +27,7 @@ TOOL = "redlock"
 POINTER = "See 'redlock --help'"
 EXIT_STATUS = "Exit status:"
 ENTRY = re.compile(r"^  (\S.*?)(?:  +(.*))?$((?:\n {5,}.*)*)", re.MULTILINE)
-# Where words in capitals stand for values: a line of a synopsis, or the term of an option.
+# Matches the text in which uppercase words are placeholders: a synopsis, or the term of an option.
 USAGE = re.compile(r"^(?:redlock .*\[OPTIONS\].*|  -.*?(?=  |$))", re.MULTILINE)
 OPTION = r"(?<![\w/-])--?[A-Za-z][a-z-]*\b"
 VALUE = r"[A-Z][A-Z0-9-]*\b"
@@ -46,7 +46,7 @@ def escape(text: str) -> str:
 
 
 def help_text(path: pathlib.Path) -> str:
-    """As the command prints it."""
+    """Return a help file without its comments, as the command prints it."""
     return re.sub(r"^#.*\n", "", path.read_text(encoding="utf-8"), flags=re.MULTILINE)
 
 
@@ -72,7 +72,7 @@ class Writer:
         return PIECE.sub(self.piece, " ".join(text.split()))
 
     def usage(self, line: str) -> str:
-        """Words in small letters are literal, so they are bold."""
+        """Format a usage line. Lowercase words are literal, so they are bold."""
         return re.sub(r"(?<![\w*-])[a-z]+\b", r"*\g<0>*", self.prose(line))
 
     def entry(self, match: re.Match[str]) -> str:

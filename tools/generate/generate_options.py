@@ -47,10 +47,11 @@ DOCSTRING = re.compile(
     r"^(?=(?P<indent>    )(?P<words>ttl)=\S+: )(?P<body>(?:.*\n)*?)    credentials: ",
     re.MULTILINE,
 )
-# Users copy and edit the example file, so it has no markers: its block is all after the nodes.
+# Users copy and edit the example file, so it has no markers. Everything after the nodes is
+# generated.
 EXAMPLE = re.compile(r"(?m)^(?P<indent>)(?P<words>nodes) = (?:.+\n)+\n(?P<body>(?:.*\n)*)")
 EXAMPLE_ORDER = ["key-format", "credentials-file", "*"]
-# Not in the marker, which go doc would show.
+# This order is not in the marker, because go doc would show it.
 GO_ORDER = ["ttl_ms", "max_ttl_ms", "guard", "key_format", "credentials_file", "*"]
 TIMES = "MS", "POSITIVE_MS"
 LANGUAGES = "PYTHON", "NODEJS", "GO"
@@ -71,7 +72,7 @@ def wrap(text: str, width: int, first: str = "", rest: str | None = None) -> lis
 
 
 class Member(NamedTuple):
-    """Of a struct in a public header."""
+    """A member of a struct in a public header."""
 
     type: str
     name: str
@@ -80,7 +81,7 @@ class Member(NamedTuple):
 
 @dataclass
 class Option:
-    name: str  # In the settings file and the command; "" if it is in neither.
+    name: str  # Its name in the settings file and the command, or "" if it is in neither.
     groups: list[str]
     attributes: list[tuple[str, list[str]]]
     letter: str = ""
@@ -107,7 +108,7 @@ class Option:
 
     @property
     def value(self) -> tuple[str, str]:
-        """What the help and zsh call its value; empty for a flag."""
+        """The value's placeholder in the help, and its label in zsh. Both are empty for a flag."""
         if self.has("VALUE"):
             return self.get("VALUE")[0], self.get("VALUE")[1]
         if self.words:
@@ -138,7 +139,7 @@ def calls(source: str) -> Iterator[tuple[str, list[str]]]:
 
 
 def literal(source: str) -> str:
-    """The value of adjacent C strings; anything else as it is."""
+    """Return the value of adjacent C strings, "" for NULL, and any other source unchanged."""
     strings = re.findall(r'"(?:\\.|[^"\\])*"', source)
     return "".join(map(json.loads, strings)) if strings else "" if source == "NULL" else source
 
@@ -148,7 +149,7 @@ def attributes(source: str) -> list[tuple[str, list[str]]]:
 
 
 def struct_members(header: str, struct: str) -> list[Member]:
-    """As the manual pages read them."""
+    """Read a struct's members with the parser of the manual pages."""
     sys.dont_write_bytecode = True
     body = read(f"include/redlock/{header}").split(f"\nstruct {struct} {{\n")[1].split("\n};")[0]
     return [
@@ -201,7 +202,7 @@ class Table:
 
 @dataclass
 class Block:
-    """A place to fill."""
+    """A generated block in a file, with the words from its marker that select the options."""
 
     table: Table
     path: pathlib.Path
@@ -247,7 +248,7 @@ def spell_time(ms: int, reader: str) -> str:
 
 
 def spell_default(option: Option, reader: str) -> str:
-    """Empty if there is none to speak of."""
+    """Return the default in the reader's notation, or "" if it is not worth mentioning."""
     if option.kind in TIMES:
         return spell_time(int(option.default), reader) if int(option.default) else ""
     if option.kind == "FLAG":
@@ -282,7 +283,7 @@ def expand(text: str, option: Option, reader: str, table: Table) -> str:
 
 
 def describe(option: Option, reader: str, table: Table, text: str, ending: str) -> str:
-    """`ending` states the default, for a text that does not."""
+    """Adapt a description to the reader. Appends `ending` unless the text mentions the default."""
     if "efault" not in text and spell_default(option, reader) and ending:
         text = text.removesuffix(".") + ending
     text = expand(text, option, reader, table)
@@ -314,7 +315,7 @@ def lower_first(text: str) -> str:
 
 
 def entries(options: list[Option]) -> list[list[Option]]:
-    """Options that share one description."""
+    """Group the options that share one description."""
     found: list[list[Option]] = []
     for option in options:
         if option.has("WITH_PREVIOUS"):
@@ -379,7 +380,7 @@ def example_block(block: Block) -> Iterator[str]:
 
 # ---- Completions ---------------------------------------------------------------------------------
 
-# By the name of the value: what bash, zsh and fish do to complete it.
+# For each placeholder, how bash, zsh and fish complete the value.
 COMPLETERS = {
     "FILE": ('_redlock_paths -f "$2"', "_files", "-r -F"),
     "DIR": ('_redlock_paths -d "$2"', "_directories", "-r -a '(__fish_complete_directories)'"),
@@ -407,7 +408,7 @@ def all_spellings(options: list[Option]) -> list[str]:
 
 
 def continued(text: str) -> Iterator[str]:
-    """A long line of a shell script."""
+    """Wrap a long line of a shell script, with backslashes."""
     *lines, last = wrap(text, 80, "", "\t")
     yield from (line + " \\" for line in lines)
     yield last
@@ -500,7 +501,7 @@ def python_options(table: Table) -> list[Option]:
 
 
 def python_default(option: Option) -> str:
-    """In the signature. Empty: None, which leaves the default to the library."""
+    """Return the default for the signature, or "" if it is None, so that the library decides."""
     is_explicit = option.member in POSITIONAL or option.kind in ("FLAG", "ENUM")
     return spell_default(option, "PYTHON") if is_explicit else ""
 
