@@ -25,7 +25,7 @@ type socket struct {
 	ctx              context.Context
 	cancel           context.CancelFunc
 
-	// These are valid once connected is true.
+	// These are valid once the socket is connected.
 	conn   net.Conn
 	direct direct
 

@@ -14,7 +14,7 @@ const { checkStack } = require('./stack.js');
 const { Watch } = require('./watch.js');
 
 const TIMER_MAX_MS = 2 ** 31 - 1;
-const NUMBER_MAX = 2 ** 31 - 1; // The greatest ID that the library can report.
+const NUMBER_MAX = 2 ** 31 - 1; // IDs pass through WebAssembly as signed 32-bit integers.
 const LOSSES = ['ECLOSED', 'EEXPIRED', 'EFAULT', 'ELOST'];
 
 /** The error of using(), if the lease was at risk or lost (@alarm), and the work has thrown @error. */

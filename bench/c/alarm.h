@@ -15,7 +15,7 @@ struct alarm {
 /** Exits if the process has no file descriptor left. */
 void alarm_open(struct alarm *alarm);
 
-/** Make the descriptor readable once now_ns() reaches @at_ns, until the next call. 0 disarms it. */
+/** Make the descriptor readable from now_ns() == @at_ns until the time is changed. 0 disarms it. */
 void alarm_set(struct alarm *alarm, uint64_t at_ns);
 
 void alarm_close(struct alarm *alarm);

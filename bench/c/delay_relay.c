@@ -2,7 +2,7 @@
  *
  * usage: delay-relay ROUND_TRIP_US JITTER_US PORT...
  *
- * For each PORT of 127.0.0.1, it prints the port on which it relays to it. It runs until its
+ * For each PORT of 127.0.0.1, it opens a relay port and prints its number. It runs until its
  * standard input is closed. The proxy of the tests reads every connection whenever one has data,
  * which would distort a measurement with this many. Here all data waits in a single queue.
  *

@@ -192,7 +192,7 @@ class BaseLock(Unpicklable, Viewable):
         first = (names[0], len(names[0])) if names else ()
 
         def make(c_client: ctypes.c_void_p) -> Any:
-            # Set this under the client's guard, because threads may share the options.
+            # Set this here, under the client's guard, because threads may share the options.
             self._options.error = ctypes.addressof(why)
             if count == 1:
                 return lib.mutex_new(at, c_client, *first, options)

@@ -374,7 +374,7 @@ class Mutex:
             leave(self.handle)
 
     def loss(self, status: int) -> int:
-        """Map a watch's status to the reason for the loss, or to 0 if the program gave it up."""
+        """Map a watch's status to the reason for the loss, or to 0 if the lease was given up."""
         if status != _errors.ECANCELED:
             return status
         return _errors.ECLOSED if self.closing else 0
