@@ -339,7 +339,7 @@ class Machine {
       this.#noteDelay(late);
       this.#wakeAt = Infinity;
       this.#scheduleTurn();
-      // The program may block the loop again before the planned turn.
+      // The program may block the loop again before the scheduled turn.
       if (late >= STALL_MS) this.#settle(this.#lateTurn(false));
     }, Math.ceil(left));
     this.#timer.unref();

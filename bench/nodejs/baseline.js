@@ -19,7 +19,7 @@ const OK = Buffer.from('+OK\r').readInt32BE();
 const ONE = Buffer.from('\0:1\r').readInt32BE();
 
 function command(...args) {
-  return `*${args.length}\r\n${words.map((word) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
+  return `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 }
 
 class Baseline {
