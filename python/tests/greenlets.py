@@ -1,8 +1,8 @@
-"""What the tests with gevent and eventlet share."""
+"""Runs the same program under gevent and under eventlet."""
 
 import unittest
 
-from support import begin, end
+from support import needs, result_of, start_python
 
 GEVENT = """
 from gevent import monkey
@@ -18,7 +18,7 @@ spawn, sleep = eventlet.spawn, eventlet.sleep
 join = lambda tasks: [task.wait() for task in tasks]
 """
 KINDS = {"gevent": GEVENT, "eventlet": EVENTLET}
-COUNT = """
+PRELUDE = """
 import os
 def count(what):
     return len(os.listdir("/proc/self/" + what))
@@ -28,9 +28,10 @@ def new(name, **options):
 """
 
 
+@needs("gevent", "eventlet")
 class GreenTest(unittest.TestCase):
     def check(self, text, wanted, kinds=("gevent", "eventlet"), before=""):
-        begun = {kind: begin(before + KINDS[kind] + COUNT + text, kind) for kind in kinds}
-        for kind, program in begun.items():
+        programs = [start_python(before + KINDS[kind] + PRELUDE + text, kind) for kind in kinds]
+        for kind, program in zip(kinds, programs):
             with self.subTest(kind=kind):
-                self.assertEqual(end(program), (0, wanted, ""))
+                self.assertEqual(result_of(program), (0, wanted, ""))

@@ -1,90 +1,72 @@
-"""What the tests share."""
+"""Helpers for the tests of the Python package.
+
+The wheel's tests import this module on systems that have neither pytest nor test/support.
+"""
 
 import gc
 import importlib.util
 import os
-import pathlib
-import re
 import signal
 import subprocess
 import sys
 import time
+import unittest
 
 URLS = os.environ["REDLOCK_NODES"].split(",")
-# Sockets of this test where nothing listens.
+# Unix sockets on which no server listens.
 NOBODY = [f"unix://{os.environ['TEST_DIR']}/nobody{number}" for number in (1, 2, 3)]
 
 
-def recipe(heading):
-    """The first Python block under this heading of the guide."""
-    guide = (pathlib.Path(__file__).parents[2] / "docs/python.md").read_text()
-    return re.search(rf"# {heading}\n.*?```python[^\n]*\n(.*?)```", guide, re.DOTALL)[1]
-
-
 def until(condition, seconds=30):
-    """Wait for it; fail if it does not come."""
+    """Wait until the condition is true, and fail after the timeout."""
     end = time.monotonic() + seconds
     while not condition():
-        assert time.monotonic() < end, "this did not come in time"
+        assert time.monotonic() < end, "timed out waiting for the condition"
         time.sleep(0.01)
 
 
-def begin(text, *arguments, python=sys.executable, first="", **surroundings):
-    """A Python program of its own, with the module redlock. It runs on. Variables that are None
-    are not set. The code in `first` runs before the module is imported."""
-    there = {**os.environ, **surroundings}
+def start_python(text, *arguments, first="", **variables):
+    """Start a Python program that imports redlock and sys, and runs `text`. The code in `first`
+    runs before the imports. Environment variables whose value is None are removed."""
+    env = {**os.environ, **variables}
     return subprocess.Popen(
-        [python, "-c", f"{first}\nimport redlock, sys\n{text}", *arguments],
-        env={name: value for name, value in there.items() if value is not None}, text=True,
+        [sys.executable, "-c", f"{first}\nimport redlock, sys\n{text}", *arguments],
+        env={name: value for name, value in env.items() if value is not None}, text=True,
         stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True,
     )  # fmt: skip
 
 
-def end(program, seconds=60):
-    """Returns its status, and what it wrote."""
+def result_of(program, seconds=60):
+    """Wait for the program to exit, and return its status, stdout and stderr."""
     try:
-        said, complained = program.communicate(timeout=seconds)
+        stdout, stderr = program.communicate(timeout=seconds)
     except subprocess.TimeoutExpired:
-        os.killpg(program.pid, signal.SIGKILL)  # With its children.
-        said, complained = program.communicate()
-        raise AssertionError(f"it hangs; it said {said!r}, {complained!r}") from None
-    return program.returncode, said, complained
+        os.killpg(program.pid, signal.SIGKILL)  # This also kills its children.
+        stdout, stderr = program.communicate()
+        raise AssertionError(f"the program hangs after printing {stdout!r}, {stderr!r}") from None
+    return program.returncode, stdout, stderr
 
 
-def play(text, *arguments, **how):
-    """A program from its beginning to its end."""
-    return end(begin(text, *arguments, **how))
+def run_python(text, *arguments, **options):
+    """Run a program to completion, and return its status, stdout and stderr."""
+    return result_of(start_python(text, *arguments, **options))
 
 
 def count(what):
-    """Open files ("fd") or threads ("task") of this process."""
+    """Count the file descriptors ("fd") or threads ("task") of this process."""
     gc.collect()
     return len(os.listdir(f"/proc/self/{what}"))
 
 
 def start_server(name, *configuration):
-    """A server without a disk, on a Unix socket of this name. Clients need restart_guard=False."""
-    # The tests of the wheel start no servers, and run where test/support is not available.
-    from servers import Server
+    """Start an in-memory server on a Unix socket. Clients need restart_guard=False."""
+    from servers import Server  # The wheel's tests never get here.
 
     path = f"{os.environ['TEST_DIR']}/{name}"
     return Server(f"{path}.d", *configuration, path=path)
 
 
-def need(*modules):
-    """Go on in a Python that has them. Without one, this test is skipped."""
-    if all(importlib.util.find_spec(module) for module in modules):
-        return
-    other = "/usr/bin/python3"
-    text = """
-import importlib.util, sys
-sys.exit(not all(importlib.util.find_spec(module) for module in sys.argv[1:]))
-"""
-    if (
-        sys.executable == other
-        or not os.path.exists(other)
-        or subprocess.run([other, "-c", text, *modules]).returncode != 0
-    ):
-        print("skipped: there is no Python with", *modules)
-        sys.exit(77)
-    os.execv(other, [other, *sys.argv])
+def needs(*modules):
+    """A decorator that skips a test or class unless these modules are installed."""
+    missing = [name for name in modules if not importlib.util.find_spec(name)]
+    return unittest.skipIf(missing, f"{sys.executable} has no module {' or '.join(missing)}")

@@ -1,4 +1,7 @@
-"""Locks for asyncio, used as in redis-py. released/test_package.py has the basic tests."""
+"""Locks for asyncio, used as in redis-py. released/test_package.py has the basic tests.
+
+test_pip.py and `./dev package wheel` also run this file, without pytest.
+"""
 
 import asyncio
 import gc
@@ -60,7 +63,3 @@ class Crowd(unittest.IsolatedAsyncioTestCase):
                 await lock.extend()
                 await lock.lost()
                 self.assertFalse(lock.held)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -211,7 +211,3 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
                     pass
             self.assertFalse(lock.held, function)
             self.assertTrue(await lock.acquire(timeout=30))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -4,7 +4,7 @@ import gc
 import unittest
 
 import redlock
-from support import URLS, play, start_server, until
+from support import URLS, run_python, start_server, until
 
 WELL = """
 lock = client.lock("callback")
@@ -41,7 +41,7 @@ def slow(*_):
                     text += "; client.lock('made'); print('well')"
                 else:
                     text += WELL
-                self.assertEqual(play(calls + text, *URLS), (0, "well\n", ""))
+                self.assertEqual(run_python(calls + text, *URLS), (0, "well\n", ""))
 
     def test_a_client_that_nothing_refers_to_calls_on_while_it_holds_a_lock(self):
         text = """
@@ -63,7 +63,7 @@ print("well")
 """
         server = start_server("on")
         self.addCleanup(server.end)
-        self.assertEqual(play(text, server.url, server.path), (0, "well\n", ""))
+        self.assertEqual(run_python(text, server.url, server.path), (0, "well\n", ""))
 
     def test_a_callback_cannot_wait_for_its_client(self):
         locks, troubles = [], []
@@ -109,7 +109,7 @@ inside.wait()
 client.metrics()
 assert statuses == [-3] * 3, statuses
 """
-        self.assertEqual(play(text + WELL), (0, "well\n", ""))
+        self.assertEqual(run_python(text + WELL), (0, "well\n", ""))
 
     def test_a_dropped_client_closes_although_its_callback_refers_to_it(self):
         class Service:
@@ -137,7 +137,3 @@ assert statuses == [-3] * 3, statuses
         service.lock.acquire()
         del service
         until(lambda: connections() == 0)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

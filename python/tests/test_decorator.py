@@ -136,7 +136,3 @@ class Async(unittest.IsolatedAsyncioTestCase):
         for function in generator, async_generator, lambda: asyncio.sleep(0):
             with self.assertRaisesRegex(TypeError, "a generator|a returned coroutine"):
                 await call(function)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

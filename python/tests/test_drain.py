@@ -11,7 +11,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import URLS, begin, end
+from support import URLS, result_of, start_python
 
 
 class Threads(unittest.TestCase):
@@ -46,18 +46,18 @@ except redlock.Cancelled as trouble:
     print(trouble)
 """
         with self.client.lock("signal", ttl=30):
-            program = begin(text)
+            program = start_python(text)
             self.assertEqual(program.stdout.readline(), "waits\n")
             time.sleep(0.2)
             program.send_signal(signal.SIGTERM)
-            status, said, _ = end(program)
+            status, stdout, _ = result_of(program)
         self.assertEqual(status, 0)
-        self.assertRegex(said, "^lock 'signal': the client is closed")
+        self.assertRegex(stdout, "^lock 'signal': the client is closed")
 
     def test_a_signal_may_come_at_any_moment(self):
         folder = os.path.dirname(redlock.__file__)
 
-        def play(number):
+        def run_python(number):
             """Drain in this step of the package. Returns whether there is one."""
             client, steps = redlock.Client(URLS), itertools.count(1)
 
@@ -80,7 +80,7 @@ except redlock.Cancelled as trouble:
                 return next(steps) > number
 
         number = 1
-        while play(number):
+        while run_python(number):
             number += 1
         self.assertGreater(number, 50)
 
@@ -92,7 +92,3 @@ class Loop(unittest.IsolatedAsyncioTestCase):
                 self.assertIs(await client.drain(timeout=0), False)
                 drain = asyncio.create_task(client.drain())
             self.assertIs(await drain, True)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

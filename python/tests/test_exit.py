@@ -3,7 +3,7 @@
 import unittest
 
 import redlock
-from support import URLS, begin, end
+from support import URLS, result_of, start_python
 
 BEGIN = """
 import atexit, os, threading, time
@@ -109,18 +109,18 @@ class Ends(unittest.TestCase):
         self.addCleanup(self.client.close)
 
     def check(self, name, program, wanted):
-        self.assertEqual(end(program), (wanted, "has it\n", ""))
+        self.assertEqual(result_of(program), (wanted, "has it\n", ""))
         with self.client.lock(name, wait=20) as lock:  # Its lease would last longer.
             self.assertTrue(lock.held)
 
     def test_programs_release_what_they_hold(self):
-        begun = {name: begin(BEGIN + text, name) for name, (_, text) in PROGRAMS.items()}
+        begun = {name: start_python(BEGIN + text, name) for name, (_, text) in PROGRAMS.items()}
         for name, program in begun.items():
             with self.subTest(end=name):
                 self.check(name, program, PROGRAMS[name][0])
 
     def test_functions_at_exit_that_are_older_than_the_package(self):
-        self.check("early", begin(EARLY, "early"), 0)
+        self.check("early", start_python(EARLY, "early"), 0)
 
     def test_a_client_with_callbacks_does_not_release_under_a_daemon_thread(self):
         for name, text in {
@@ -129,9 +129,5 @@ class Ends(unittest.TestCase):
             "blocks that end late": "late = rows(), rows(keep=True); list(map(next, late))",
         }.items():
             with self.subTest(name):
-                program = begin(BEGIN + DAEMON + HOLD + text, name, first=LAST)
-                self.assertEqual(end(program), (0, "True\n", ""))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+                program = start_python(BEGIN + DAEMON + HOLD + text, name, first=LAST)
+                self.assertEqual(result_of(program), (0, "True\n", ""))

@@ -8,7 +8,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import URLS, play, until
+from support import URLS, run_python, until
 
 
 class Expiry(unittest.TestCase):
@@ -70,7 +70,7 @@ class Expiry(unittest.TestCase):
             self.assertEqual(threading.enumerate(), before)
 
     def test_a_forked_child_logs_only_its_own_lease(self):
-        status, _, log = play("""
+        status, _, log = run_python("""
 import logging, os, threading
 logged, client = threading.Event(), redlock.Client()
 logging.getLogger("redlock").addFilter(lambda record: print(record.args[0], file=sys.stderr)
@@ -82,7 +82,3 @@ with client.lock("parent", renew=True):
     assert os.wait()[1] == 0
 """, PYTHONWARNINGS="ignore")  # fmt: skip
         self.assertEqual((status, log), (0, "'child'\n"))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

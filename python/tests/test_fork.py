@@ -12,7 +12,7 @@ import redlock
 from free_ports import free_ports
 from relay import Relay
 from servers import Server
-from support import URLS, play, start_server
+from support import URLS, run_python, start_server
 
 PARENT = """
 import os, threading, time
@@ -84,9 +84,9 @@ class Forks(unittest.TestCase):
     def check(self, text, wanted):
         """Print "child" in the child, if it gets there; the parent then looks at its lock."""
         # Newer versions of Python warn of each fork in a program with threads.
-        status, said, complained = play(PARENT + text, PYTHONWARNINGS="ignore")
-        self.assertEqual((status, sorted(said.split())), (0, wanted), complained)
-        return complained
+        status, stdout, stderr = run_python(PARENT + text, PYTHONWARNINGS="ignore")
+        self.assertEqual((status, sorted(stdout.split())), (0, wanted), stderr)
+        return stderr
 
     def test_a_child_that_leaves_a_with_block(self):
         self.check("""
@@ -103,7 +103,7 @@ except redlock.NotHeld as trouble:
 """, ["True", "child"])  # fmt: skip
 
     def test_a_child_that_ends_in_a_with_block(self):
-        complained = self.check("""
+        stderr = self.check("""
 with redlock.Client() as other, lock, other.lock("second", renew=True) as second:
     child = os.fork()
     if child == 0:
@@ -112,7 +112,7 @@ with redlock.Client() as other, lock, other.lock("second", renew=True) as second
     print(os.waitpid(child, 0)[1])
     print(is_alone(), second.held)
 """, ["0", "True", "True", "child"])  # fmt: skip
-        self.assertEqual(complained, "")
+        self.assertEqual(stderr, "")
 
     def test_a_child_of_a_client_that_calls_python(self):
         """The parent's threads, which may hold internal locks, are not there in the child."""
@@ -199,7 +199,7 @@ print(os.waitpid(child, 0)[1], is_alone(), client.lock("left at the end").acquir
         folder = pathlib.Path(os.environ["TEST_DIR"])
         (folder / "password").write_text("sesame\n")
         (folder / "moved.conf").write_text(f"nodes = {server.url}\nkey-format = moved:%s\n")
-        status, _, complained = play("""
+        status, _, stderr = run_python("""
 import os
 os.chdir(os.environ["TEST_DIR"])
 client = redlock.Client(credentials_file="password", restart_guard=False, ttl=60)
@@ -209,7 +209,7 @@ if os.fork() == 0:
     os._exit(0)
 sys.exit(os.wait()[1] != 0)
 """, REDLOCK_CONFIG="moved.conf", REDLOCK_NODES=None)  # fmt: skip
-        self.assertEqual(status, 0, complained)
+        self.assertEqual(status, 0, stderr)
         self.assertEqual(server.ask("EXISTS", "moved:child"), 1)
 
     def test_parent_and_child_accept_unseen_failovers_if_the_settings_do(self):
@@ -218,7 +218,7 @@ sys.exit(os.wait()[1] != 0)
         settings = pathlib.Path(os.environ["TEST_DIR"], "blind.conf")
         for line, warnings in (("", 2), ("unseen-failovers = accept", 0)):
             settings.write_text(f"nodes = {server.url}\nmax-ttl = 500ms\n{line}\n")
-            status, _, complained = play("""
+            status, _, stderr = run_python("""
 import os
 client = redlock.Client()
 child = os.fork()
@@ -226,11 +226,11 @@ with client.lock("blind", wait=30):
     pass
 sys.exit(child != 0 and os.wait()[1] != 0)
 """, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)  # fmt: skip
-            self.assertEqual((status, complained.count("unnoticed")), (0, warnings), complained)
+            self.assertEqual((status, stderr.count("unnoticed")), (0, warnings), stderr)
 
     def test_a_thread_that_c_code_has_started_holds_the_lock(self):
         """As those of uWSGI. The module threading does not know it."""
-        status, _, complained = play("""
+        status, _, stderr = run_python("""
 import _thread, gc, os, threading
 lock, has_it = redlock.Client().lock("foreign thread", shared=True), threading.Event()
 gc.disable()
@@ -241,11 +241,11 @@ if os.fork() != 0:
 with lock:
     pass
 """)
-        self.assertEqual(status, 0, complained)
+        self.assertEqual(status, 0, stderr)
 
     def test_a_daemon_closes_its_standard_streams_and_then_forks_twice(self):
         """Once it has had a loop, libuv replaces a pipe of its own in each child."""
-        status, _, _ = play("""
+        status, _, _ = run_python("""
 import os
 redlock.Client().close()
 os.closerange(0, 3)
@@ -291,7 +291,3 @@ with redlock.Client() as client, client.lock("daemon", wait=20):
             self.assertEqual(ends, [])
         thread.join()
         self.assertEqual((ends, lock.held), ([True], True))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

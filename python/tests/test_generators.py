@@ -72,7 +72,3 @@ class Collected(unittest.IsolatedAsyncioTestCase):
     async def test_an_async_generator_releases_its_lock(self):
         for generator in with_async_block, with_async_stack, with_async_calls:
             await self.check(redlock.asyncio, generator)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -2,11 +2,8 @@
 
 import unittest
 
-from support import need
-
-need("gevent", "eventlet")
-
-from greenlets import GreenTest  # noqa: E402
+from greenlets import GEVENT, GreenTest
+from support import needs, run_python
 
 
 class Green(GreenTest):
@@ -68,5 +65,20 @@ print(gevent.get_hub().join(timeout=30))
 """, "True\nTrue\n", kinds=["gevent"])  # fmt: skip
 
 
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+@needs("gevent")
+class ThreadPool(unittest.TestCase):
+    def test_threads_that_have_ended_keep_no_files_open(self):
+        status, stdout, stderr = run_python("""
+import gevent.threadpool, os
+def lock():
+    with client.lock("in a thread", wait=20) as lock:
+        return lock.held
+with redlock.Client() as client:
+    for _ in range(100):
+        pool = gevent.threadpool.ThreadPool(1)
+        assert pool.apply(lock)
+        pool.kill()
+    print(len(os.listdir("/proc/self/fd")))
+""", first=GEVENT)  # fmt: skip
+        self.assertEqual(status, 0, stderr)
+        self.assertLess(int(stdout), 80)

@@ -1,13 +1,8 @@
 """How waits, leases and programs end with gevent and eventlet."""
 
-import unittest
-
-from support import URLS, need
-
-need("gevent", "eventlet")
-
-import redlock  # noqa: E402
-from greenlets import KINDS, GreenTest  # noqa: E402
+import redlock
+from greenlets import KINDS, GreenTest
+from support import URLS
 
 
 class Green(GreenTest):
@@ -125,7 +120,3 @@ with contextlib.suppress(redlock.Lost), new("expires", ttl=1):
         sleep(0.01)
 print(["lease expired" in record.msg for record in records])
 """, "[True]\n")  # fmt: skip
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -10,7 +10,7 @@ from unittest import mock
 import redlock
 import redlock.asyncio
 from redlock._operations import Operation
-from support import URLS, play, until
+from support import URLS, run_python, until
 
 
 class Handover(unittest.TestCase):
@@ -140,7 +140,7 @@ async def main():
     await asyncio.wait([steps.send(None)])
 asyncio.run(main())
 """
-        self.assertEqual(play(text, self.name), (0, "", ""))
+        self.assertEqual(run_python(text, self.name), (0, "", ""))
         self.expect_still_theirs()
 
     def test_a_lease_that_is_adopted_again_is_watched_again(self):
@@ -151,7 +151,3 @@ asyncio.run(main())
                 lock.extend()
                 self.theirs.extend()
                 until(lambda: len(news) == count)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -4,7 +4,7 @@ import os
 import pathlib
 import unittest
 
-from support import play, start_server
+from support import run_python, start_server
 
 # A program forks an idle worker, changes the servers, and then lets the worker take a lock.
 PRELUDE = """
@@ -45,7 +45,7 @@ class LateChildren(unittest.TestCase):
         for server in servers.values():
             self.addCleanup(server.end)
         settings = pathlib.Path(os.environ["TEST_DIR"], "late.conf")
-        status, _, log = play(
+        status, _, log = run_python(
             PRELUDE + text, *(server.url for server in servers.values()),
             REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None,
         )  # fmt: skip
@@ -129,7 +129,3 @@ with idle_worker():
         os._exit(0)
     assert os.wait()[1] == 0
 """, locks_on="old")
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -2,15 +2,15 @@
 
 import ctypes
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 import unittest
 
+from project import ROOT
 from redlock import _errors, _library
 
-INCLUDE = pathlib.Path(__file__).resolve().parents[2] / "include"
+INCLUDE = ROOT / "include"
 HEADER = "#include <redlock/completions.h>\n"
 CC = shutil.which(os.environ.get("CC", "cc"))
 
@@ -43,8 +43,8 @@ class Layout(unittest.TestCase):
         program = os.environ["TEST_DIR"] + "/layout"
         command = [CC, "-x", "c", f"-I{INCLUDE}", "-o", program, "-"]
         subprocess.run(command, input=text, check=True, text=True)
-        said = subprocess.run([program], check=True, text=True, stdout=subprocess.PIPE).stdout
-        return [int(line) for line in said.splitlines()]
+        stdout = subprocess.run([program], check=True, text=True, stdout=subprocess.PIPE).stdout
+        return [int(line) for line in stdout.splitlines()]
 
     def test_structs_have_the_members_of_those_in_c(self):
         headers, known = self.preprocess(), structs()
@@ -73,7 +73,3 @@ class Layout(unittest.TestCase):
     def test_an_option_that_a_struct_lacks_cannot_be_set(self):
         for options in _library.Options(), _library.LockOptions():
             self.assertRaises(AttributeError, setattr, options, "unknown_ms", 1)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -4,12 +4,15 @@ import signal
 import threading
 import unittest
 
-from support import begin, recipe, until
+import manual
+from support import start_python, until
+
+PROGRAM = manual.block("docs/python.md", "python leader.py")
 
 
 class Candidate:
     def __init__(self, test):
-        self.process, self.lines = begin(recipe("Leader election"), PYTHONUNBUFFERED="1"), []
+        self.process, self.lines = start_python(PROGRAM, PYTHONUNBUFFERED="1"), []
         self.reader = threading.Thread(target=self.read)
         self.reader.start()
         test.addCleanup(self.crash)
@@ -52,7 +55,3 @@ class Election(unittest.TestCase):
         until(lambda: len(first.terms()) == 2)
         (before, after), (between,) = first.terms(), second.terms()
         self.assertTrue(before < between < after)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

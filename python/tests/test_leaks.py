@@ -37,7 +37,7 @@ class Leaks(unittest.TestCase):
             with open("/proc/self/statm", encoding="ascii") as file:
                 return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
-        server = start_server("memory")  # It is faster than those with a disk.
+        server = start_server("memory")  # One server is faster than three.
         self.addCleanup(server.end)
         with redlock.Client([server.url], restart_guard=False) as client:
 
@@ -51,7 +51,3 @@ class Leaks(unittest.TestCase):
             before = used()
             use(5000)
             self.assertLess(used() - before, 5000 * 300)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

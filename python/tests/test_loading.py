@@ -8,7 +8,7 @@ import unittest
 from unittest import mock
 
 from redlock import _library
-from support import play
+from support import run_python
 
 LIBRARY, DYLIB = os.environ["REDLOCK_LIBRARY"], "libredlock.0.dylib"
 
@@ -79,15 +79,11 @@ asyncio.run(main())
 with redlock.Client() as client, client.lock("macos", wait=30) as lock:
     print(lock.held)
 """
-        result = play(text, first=first, REDLOCK_LIBRARY=None, LD_LIBRARY_PATH=str(self.dir))
+        result = run_python(text, first=first, REDLOCK_LIBRARY=None, LD_LIBRARY_PATH=str(self.dir))
         self.assertEqual(result[:2], (0, "True\nTrue\n"), result[2])
 
     def test_pythons_openssl_is_loaded_before_a_library_that_may_link_another(self):
         text = "print('libredlock.so' in open('/proc/self/maps').read())"
         (self.dir / "_ssl.py").write_text(text)
         path = f"{self.dir}:{os.environ['PYTHONPATH']}"
-        self.assertEqual(play("", PYTHONPATH=path)[:2], (0, "False\n"))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+        self.assertEqual(run_python("", PYTHONPATH=path)[:2], (0, "False\n"))

@@ -68,7 +68,3 @@ class Lost(unittest.TestCase):
 
         for wrap in asyncio.ensure_future, asyncio.gather:
             asyncio.run(main(wrap))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

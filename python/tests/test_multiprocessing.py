@@ -76,7 +76,3 @@ class Children(unittest.TestCase):
         child, _ = self.start_worker("fork", "daemon", daemon=True)
         child.join()
         self.assertIsNotNone(CLIENT.peek("daemon"))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -82,7 +82,3 @@ class Threads(unittest.TestCase):
                 others.lock("taken", on_waiting=give_up).acquire()
         self.assertEqual([type(why) for why in told], [redlock.Held] * 2)
         self.assertRegex(str(told[0]), "lock 'taken': .*: held")
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -104,7 +104,3 @@ class Loop(unittest.IsolatedAsyncioTestCase):
                 lost.cancel()
                 await asyncio.gather(lost, return_exceptions=True)
             self.assertLess(len(completions.operations), 10)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

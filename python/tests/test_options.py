@@ -4,7 +4,7 @@ import pickle
 import unittest
 
 import redlock
-from support import URLS, play, start_server
+from support import URLS, run_python, start_server
 
 
 class Locks(unittest.TestCase):
@@ -75,12 +75,8 @@ print(client.lock("format").acquire(timeout=0))
 """
         locale = {"LC_ALL": "POSIX", "PYTHONCOERCECLOCALE": "0", "PYTHONUTF8": "0"}
         with redlock.Client(URLS) as client, client.lock("é:format", ttl=30):
-            self.assertEqual(play(text, **locale), (0, "False\n", ""))
+            self.assertEqual(run_python(text, **locale), (0, "False\n", ""))
 
     def test_nodes_may_be_a_tuple(self):
         with redlock.Client(tuple(URLS)) as client, client.lock("tuple", wait=20) as lock:
             self.assertTrue(lock.held)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

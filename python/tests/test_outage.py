@@ -96,7 +96,3 @@ class Health(unittest.TestCase):
 
     def test_asyncio(self):
         self.check(redlock.asyncio.Client, lambda client: asyncio.run(client.close()))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,50 +1,63 @@
-#!/bin/sh
-# test_pip.sh BUILD_ROOT FIRST_PORT - the Python package, installed by pip in each way that the
-# documents name, and used from a folder outside the checkout.
-# shellcheck disable=SC1091
-. "$(dirname "$0")/../../test/support/harness.sh"
+"""The package, installed by pip in each documented way, and used from outside the checkout."""
 
-root=$(cd "$(dirname "$0")/../.." && pwd)
-REDLOCK_LIBRARY=$build/lib/libredlock.so.0
-PYTHONDONTWRITEBYTECODE=1
-PIP_NO_INDEX=1
-PIP_DISABLE_PIP_VERSION_CHECK=1
-export REDLOCK_LIBRARY PYTHONDONTWRITEBYTECODE PIP_NO_INDEX PIP_DISABLE_PIP_VERSION_CHECK
-unset PYTHONPATH
-if ! python3 -m venv "$dir/venv" >"$dir/log"; then
-	echo "skipped: python3 cannot make virtual environments" && exit 77
-fi
-python=$dir/venv/bin/python
-cd "$dir" || exit 1
-start_cluster 3
+import os
+import re
+import shutil
+import subprocess
+import sys
 
-# install WORDS SOURCE - in place of what was installed before.
-install()
-{
-	"$python" -m pip install --quiet --force-reinstall "$2"
-	claim "pip installs from $1" $? -eq 0
-	"$python" -c 'import redlock.asyncio'
-	claim "the package from $1 is complete" $? -eq 0
-}
+import pytest
 
-install "a checkout" "$root"
-if command -v git >/dev/null; then
-	mkdir "$dir/repository"
-	(cd "$root" && tar -c pyproject.toml python include) | tar -x -C "$dir/repository"
-	git init --quiet "$dir/repository"
-	git -C "$dir/repository" add .
-	git -C "$dir/repository" -c user.name=test -c user.email=test@example.com commit --quiet -m test
-	install "a git URL" "git+file://$dir/repository"
-fi
-# As "python -m build" does, which is not installed everywhere.
-archive=$(PYTHONPATH=$root/python "$python" -c 'import build_redlock as b; print(b.build_sdist("."))')
-"$python" -m pip wheel --quiet --wheel-dir "$dir/wheels" "$dir/$archive"
-install "a wheel of the source archive" "$(echo "$dir"/wheels/*.whl)"
+from project import ROOT
 
-cp "$root/python/tests/test_asyncio.py" . # Beside the sources it would find these.
-"$python" -X dev -W error test_asyncio.py
-claim "the tests of the package pass" $? -eq 0
-REDLOCK_LIBRARY=$dir/missing.so "$python" -c 'import redlock' 2>"$dir/error"
-claim "a missing library is named, and what to install" \
-	"$(grep -c 'missing.so: .*Install libredlock' "$dir/error")" = 1
-finish
+
+def run(*command, status=0, **variables):
+    """Run a command that can neither import from the checkout nor reach a package index."""
+    env = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
+    env.update(PYTHONDONTWRITEBYTECODE="1", PIP_NO_INDEX="1", PIP_DISABLE_PIP_VERSION_CHECK="1")
+    result = subprocess.run(command, env={**env, **variables}, capture_output=True, text=True)
+    assert result.returncode == status, result.stdout + result.stderr
+    return result
+
+
+@pytest.fixture(scope="module")
+def python(tmp_path_factory):
+    """The interpreter of a new virtual environment."""
+    pytest.importorskip("ensurepip", reason="this needs ensurepip (on Debian, python3-venv)")
+    directory = tmp_path_factory.mktemp("venv")
+    run(sys.executable, "-m", "venv", directory)
+    return directory / "bin/python"
+
+
+def assert_installs(python, source):
+    run(python, "-m", "pip", "install", "--force-reinstall", source)
+    run(python, "-c", "import redlock.asyncio")
+
+
+def test_pip_installs_from_a_checkout(python):
+    assert_installs(python, ROOT)
+
+
+@pytest.mark.skipif(not shutil.which("git"), reason="this needs git")
+def test_pip_installs_from_a_git_url(python, place):
+    shutil.copy(ROOT / "pyproject.toml", place)
+    for folder in "python", "include":
+        shutil.copytree(ROOT / folder, folder)
+    run("git", "init")
+    run("git", "add", ".")
+    run("git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-m", "test")
+    assert_installs(python, f"git+file://{place}")
+
+
+def test_a_wheel_of_the_source_archive_works_and_names_a_missing_library(python, place):
+    # These are the steps of "python -m build", which is not installed everywhere.
+    build = "import build_redlock; print(build_redlock.build_sdist('.'))"
+    archive = run(python, "-c", build, PYTHONPATH=ROOT / "python").stdout.strip()
+    run(python, "-m", "pip", "wheel", place / archive)
+    assert_installs(python, *place.glob("*.whl"))
+
+    shutil.copy(ROOT / "python/tests/test_asyncio.py", place)
+    run(python, "-X", "dev", "-W", "error", "-m", "unittest", "test_asyncio")
+
+    result = run(python, "-c", "import redlock", status=1, REDLOCK_LIBRARY=place / "missing.so")
+    assert len(re.findall("missing.so: .*Install libredlock", result.stderr)) == 1

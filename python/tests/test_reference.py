@@ -47,7 +47,3 @@ class Reference(unittest.TestCase):
         for name in redlock.__all__:
             if redlock.Error in getattr(redlock, name).__mro__[1:]:
                 self.assertRegex(redlock.__doc__, rf"(?m)^ *{name}  +\S")
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -7,7 +7,7 @@ import unittest
 
 import redlock
 import redlock.asyncio
-from support import play, start_server
+from support import run_python, start_server
 
 OLD, NEW = 3, 5
 
@@ -70,7 +70,7 @@ sys.exit(os.wait()[1])
         ):
             with self.subTest(first=first, then=then, options=options):
                 given = map(repr, (first, then, options))
-                end = play(text, *given, REDLOCK_CONFIG=settings, REDLOCK_NODES=None)
+                end = run_python(text, *given, REDLOCK_CONFIG=settings, REDLOCK_NODES=None)
                 self.assertEqual(end, (0, "", ""))
                 asked = self.servers[: len(then or [one])]
                 for server in asked:
@@ -101,7 +101,7 @@ if os.fork() == 0:
 sys.exit(os.wait()[1])
 """
         given = "".join(lines), f"nodes-{OLD - 1}"
-        end = play(text, *given, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)
+        end = run_python(text, *given, REDLOCK_CONFIG=str(settings), REDLOCK_NODES=None)
         self.assertEqual(end[:2], (0, "True\n"), end[2])
 
 
@@ -127,7 +127,3 @@ class Loop(Servers):
                     self.assertTrue(lock.held)
 
         asyncio.run(main())
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -553,7 +553,3 @@ class Tasks(unittest.IsolatedAsyncioTestCase):
             self.assertTrue(await waiting)
             until(lambda: lock.held)
             lock.release()
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

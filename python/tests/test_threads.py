@@ -41,7 +41,3 @@ class Threads(unittest.TestCase):
                 self.nodes.lock("ttl", ttl=ttl)
         with self.assertRaisesRegex(redlock.Error, "max_ttl: expected a number of seconds"):
             redlock.Client(URLS, max_ttl=math.inf)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,12 +1,14 @@
-"""TLS with the OpenSSL that Python finds, on the servers of test/support/tls_servers.py.
-tools/package/wheel.sh also runs this file, on systems where the conformance suite cannot run."""
+"""TLS with the OpenSSL that Python finds.
+
+`./dev package wheel` also runs this file, on systems without pytest or the conformance suite.
+"""
 
 import os
 import pathlib
 import unittest
 
 import redlock
-from support import URLS, play, until
+from support import URLS, run_python, until
 
 NODE, WRONG_HOST = os.environ["TLS_NODE"], os.environ["TLS_WRONG_HOST"]
 DIR = pathlib.Path(os.environ["TEST_DIR"])
@@ -35,7 +37,7 @@ with redlock.Client({NODE!r}, **{OPTIONS}) as client, client.lock("no ssl", wait
     print(lock.held)
 """
         first = "import sys; sys.modules['_ssl'] = None"
-        self.assertEqual(play(text, first=first), (0, "True\n", ""))
+        self.assertEqual(run_python(text, first=first), (0, "True\n", ""))
 
     def test_loading_openssl_does_not_use_up_settings_in_a_pipe(self):
         text = f"""
@@ -47,7 +49,7 @@ os.environ["REDLOCK_CONFIG"] = f"/dev/fd/{{read}}"
 with redlock.Client(**{OPTIONS}) as client, client.lock("pipe", wait=30) as lock:
     print(lock.held)
 """
-        self.assertEqual(play(text, REDLOCK_NODES=None), (0, "True\n", ""))
+        self.assertEqual(run_python(text, REDLOCK_NODES=None), (0, "True\n", ""))
 
 
 class UnusedSettings(unittest.TestCase):
@@ -64,11 +66,7 @@ for nodes in ({URLS[::-1]}, None):
         os._exit(0)
     assert os.wait()[1] == 0
 """
-        status, _, log = play(text, first="import logging; logging.basicConfig(level=0)")
+        status, _, log = run_python(text, first="import logging; logging.basicConfig(level=0)")
         self.assertEqual(status, 0, log)
         [line] = log.splitlines()
         self.assertRegex(line, "^WARNING:redlock:tls_ca_file: .*TLS settings are ignored")
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -3,7 +3,7 @@
 import os
 import unittest
 
-from support import play
+from support import run_python
 
 FORKS, PER_PROGRAM = int(os.environ.get("REDLOCK_TEST_FORKS", 100)), 20
 
@@ -55,9 +55,5 @@ class Forks(unittest.TestCase):
     def test_a_child_can_lock_whenever_it_was_forked(self):
         given = os.environ["TLS_NODE"], os.environ["TEST_DIR"] + "/certs/ca.crt", str(PER_PROGRAM)
         for _ in range(0, FORKS, PER_PROGRAM):
-            status, failed, log = play(PROGRAM, *given)
+            status, failed, log = run_python(PROGRAM, *given)
             self.assertEqual((status, failed), (0, "0\n"), log)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -4,11 +4,11 @@ import functools
 import time
 import unittest
 
-from support import NOBODY, URLS, count, need
+import pytest
 
-need("trio")
+from support import NOBODY, URLS, count
 
-import trio  # noqa: E402
+trio = pytest.importorskip("trio")
 
 import redlock.trio  # noqa: E402
 
@@ -216,7 +216,3 @@ class Trio(unittest.TestCase):
         self.assertEqual([trio.run(main) for _ in range(20)], [True] * 20)
         self.assertLess(count("fd") - before, 5)
         trio.run(client.close)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -41,7 +41,3 @@ class Types(unittest.TestCase):
                 with self.subTest(line=code):
                     self.assertIn(words, errors[number])
         self.assertEqual(set(errors), set(wanted))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

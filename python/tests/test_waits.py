@@ -15,7 +15,7 @@ import warnings
 
 import redlock
 import redlock.asyncio
-from support import URLS, begin, play
+from support import URLS, run_python, start_python
 
 WAIT = """
 import threading, time
@@ -102,7 +102,7 @@ class Threads(unittest.TestCase):
 
     def test_ctrl_c_ends_a_program_that_waits(self):
         with self.client.lock("terminal", ttl=30):
-            program = begin(WAIT + "client.lock('terminal').acquire()")
+            program = start_python(WAIT + "client.lock('terminal').acquire()")
             self.assertEqual(program.stdout.readline(), "waits\n")
             time.sleep(0.3)
             program.send_signal(signal.SIGINT)
@@ -156,10 +156,10 @@ except redlock.Error as trouble:
     print(trouble)
 thread.join()
 """
-        status, said, _ = play(text)
+        status, stdout, _ = run_python(text)
         self.assertEqual(status, 0)
-        self.assertIn("the next one has it", said)
-        self.assertIn("too many open files", said)
+        self.assertIn("the next one has it", stdout)
+        self.assertIn("too many open files", stdout)
 
 
 class Loop(unittest.IsolatedAsyncioTestCase):
@@ -221,9 +221,5 @@ print("stopped")
 """
         with redlock.Client(URLS) as client, client.lock("leader", ttl=30):
             for where in ("main", "thread"):
-                status, said, _ = play(text, where)
-                self.assertEqual((status, said), (0, "stopped\n"))
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)
+                status, stdout, _ = run_python(text, where)
+                self.assertEqual((status, stdout), (0, "stopped\n"))

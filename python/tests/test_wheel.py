@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 import redlock
-from support import URLS, play
+from support import URLS, run_python
 from test_tls import NODE, OPTIONS
 
 # Takes a lock, and prints the files of OpenSSL that the process has loaded.
@@ -37,7 +37,7 @@ class OpenSSL(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.dir)
 
     def loaded(self, urls, options, **surroundings):
-        status, output, errors = play(LOCK.format(repr(urls), options), **surroundings)
+        status, output, errors = run_python(LOCK.format(repr(urls), options), **surroundings)
         self.assertEqual(status, 0, errors)
         return ast.literal_eval(output)
 
@@ -81,10 +81,6 @@ except redlock.Error as error:
 with redlock.Client() as client, client.lock("no openssl", wait=30) as lock:
     print(lock.held)
 """
-        status, output, errors = play(text, LD_LIBRARY_PATH=str(self.dir))
+        status, output, errors = run_python(text, LD_LIBRARY_PATH=str(self.dir))
         self.assertEqual(status, 0, errors)
         self.assertRegex(output, r"needs OpenSSL 1.1.1 or 3: install .*libssl.*\nTrue\n$")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -114,7 +114,3 @@ class Wrong(unittest.TestCase):
             for sent, kind in ((client, "Client"), (client.lock("sent"), "Lock")):
                 with self.assertRaisesRegex(TypeError, f"redlock {kind} .* create one there"):
                     pickle.dumps(sent)
-
-
-if __name__ == "__main__":
-    unittest.main(verbosity=2)

@@ -1,4 +1,4 @@
-"""What the tests of this folder share: programs that run meanwhile, and a lock that others want."""
+"""The base class of these tests, which starts applications and sends them requests."""
 
 import atexit
 import concurrent.futures
@@ -14,36 +14,31 @@ import time
 import unittest
 import urllib.request
 
+import invoices
 import redlock
 from free_ports import free_ports
 
-# A signal that ends the tests ends what they have started, too. A shell may have the tests ignore
-# signals in the background, and servers would inherit that.
-for number in (signal.SIGINT, signal.SIGTERM):
-    signal.signal(number, signal.default_int_handler)
 started = set()
 
 
 @atexit.register
-def end_all():
+def kill_all():
+    """unittest runs no cleanups when a signal interrupts a test."""
     for program in list(started):
-        end(program)
+        kill(program)
 
 
-def end(program):
-    """With its children, which are in its group."""
+def kill(program):
+    """Kill the program and its children, which are in its process group."""
     with contextlib.suppress(ProcessLookupError):
         os.killpg(program.pid, signal.SIGKILL)
     program.wait()
     started.discard(program)
 
 
-INVOICES = pathlib.Path(os.environ["LAST_INVOICE"])
-
-
 class FrameworkTest(unittest.TestCase):
     def setUp(self):
-        INVOICES.write_text("0", encoding="ascii")
+        invoices.LAST_NUMBER.write_text("0", encoding="ascii")
         self.nodes = redlock.Client()
         self.addCleanup(self.nodes.close)
 
@@ -52,11 +47,11 @@ class FrameworkTest(unittest.TestCase):
         return free_ports(1)
 
     def start(self, *arguments, **environment):
-        """Run a module of Python."""
+        """Start a Python module as a program."""
         return self.start_program(sys.executable, "-m", *arguments, **environment)
 
     def start_program(self, *command, **environment):
-        """What it says, and what its children say, is shown at the end."""
+        """Start a program. Its output, and that of its children, is shown if the test fails."""
         log = pathlib.Path(os.environ["TEST_DIR"], f"{self.id()}-{time.monotonic_ns()}.log")
         with open(log, "wb") as file:
             program = subprocess.Popen(
@@ -68,11 +63,11 @@ class FrameworkTest(unittest.TestCase):
             )
         program.log = log
         started.add(program)
-        self.addCleanup(self.clear_up, program)
+        self.addCleanup(self.clean_up, program)
         return program
 
-    def clear_up(self, program):
-        end(program)
+    def clean_up(self, program):
+        kill(program)
         print(program.log.read_text(encoding="utf-8"), file=sys.stderr)
 
     def get(self, path):
@@ -81,7 +76,7 @@ class FrameworkTest(unittest.TestCase):
             return answer.read().decode()
 
     def get_many(self, path, count):
-        """Over several connections at once."""
+        """Send the requests concurrently, and return the responses."""
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
             return list(pool.map(self.get_one, [path] * count))
 
@@ -96,25 +91,25 @@ class FrameworkTest(unittest.TestCase):
                 time.sleep(0.05)
 
     def await_waiting(self, name):
-        """Until a client is in the queue for the lock."""
+        """Wait until a client is in the queue for the lock."""
         command = [os.environ["REDLOCK_TOOL"], "status", "--json", name]
         while json.loads(subprocess.check_output(command))["in_line"] == 0:
             time.sleep(0.05)
 
     def check_free(self, name):
-        """Or reserved for a client that waited, which lasts for a moment."""
+        """Check that the lock is free, or only briefly reserved for a client that was waiting."""
         while (holder := self.nodes.peek(name)) is not None:
             self.assertLess(holder.remaining, 5)
             time.sleep(0.05)
 
     def check_invoices(self, path, count):
-        """Each request is answered, and no two have had the lock at once."""
+        """Check that each request is answered, and that no two held the lock at the same time."""
         numbers = sorted(int(number) for number in self.get_many(path, count))
         self.assertEqual(numbers, list(range(1, count + 1)))
 
     @contextlib.contextmanager
     def expect_no_answer(self, path):
-        """To a request that is sent first, until the end of the block at the latest."""
+        """Send a request before the block, and check afterwards that the request fails."""
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             request = pool.submit(self.get, path)
             yield

@@ -1,15 +1,15 @@
-"""What the programs of this folder lock: invoices are numbered without gaps, so one at a time."""
+"""The work that the applications in this folder protect with a lock: numbering invoices."""
 
 import os
+import pathlib
 import time
+
+LAST_NUMBER = pathlib.Path(os.environ["TEST_DIR"], "last-invoice")
 
 
 def next_number():
-    """Two at once would get the same number."""
-    path = os.environ["LAST_INVOICE"]
-    with open(path, encoding="ascii") as file:
-        number = int(file.read()) + 1
+    """Two concurrent calls would return the same number."""
+    number = int(LAST_NUMBER.read_text(encoding="ascii")) + 1
     time.sleep(0.005)
-    with open(path, "w", encoding="ascii") as file:
-        file.write(str(number))
+    LAST_NUMBER.write_text(str(number), encoding="ascii")
     return number

@@ -6,7 +6,7 @@ import invoices
 import redlock
 
 app = celery.Celery("tasks")
-client = redlock.Client()  # One for all processes of the pool: each of them connects by itself.
+client = redlock.Client()  # Each process of the pool opens its own connections.
 
 
 @app.task
@@ -17,7 +17,7 @@ def make_invoice():
 
 @app.task
 def make_report():
-    """While it is being made, there is no need for another one."""
+    """Skips the report if another task is already creating it."""
     try:
         with client.lock("report", wait=0, renew=True):
             return "made"

@@ -1,16 +1,23 @@
-"""Celery with each kind of pool. tasks.py is opened before the processes of the pool are forked."""
+"""Celery with each kind of pool. tasks.py is imported before the pool forks its processes."""
 
 import signal
 
-from celery.exceptions import SoftTimeLimitExceeded, TimeLimitExceeded
+import pytest
 
 import redlock
-import tasks
 from framework import FrameworkTest
+from support import needs
+
+pytest.importorskip("celery")
+pytest.importorskip("redis")
+
+from celery.exceptions import SoftTimeLimitExceeded, TimeLimitExceeded  # noqa: E402
+
+import tasks  # noqa: E402
 
 
 class Celery:
-    """What holds for each kind of pool."""
+    """The tests for each kind of pool."""
 
     def setUp(self):
         super().setUp()
@@ -62,9 +69,11 @@ class Prefork(Celery, FrameworkTest):
     time_limits = {"soft_time_limit": SoftTimeLimitExceeded, "time_limit": TimeLimitExceeded}
 
 
+@needs("gevent")
 class Gevent(Celery, FrameworkTest):
     time_limits = {"time_limit": TimeLimitExceeded}
 
 
+@needs("eventlet")
 class Eventlet(Celery, FrameworkTest):
     time_limits = {}  # Celery has none there.

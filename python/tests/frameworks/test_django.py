@@ -4,10 +4,12 @@ import os
 import signal
 
 from framework import FrameworkTest
+from support import needs
 
 SETTINGS = {"DJANGO_SETTINGS_MODULE": "shop.settings"}
 
 
+@needs("django", "gunicorn")
 class Django(FrameworkTest):
     def test_views_in_gunicorn_exclude_each_other(self):
         address = f"--bind=127.0.0.1:{self.port}"

@@ -7,17 +7,21 @@ import threading
 import types
 from concurrent.futures import Future
 
-from asgiref.sync import ThreadSensitiveContext
-from django.conf import settings
-from django.core.asgi import get_asgi_application
-from django.core.wsgi import get_wsgi_application
-from django.http import HttpResponse
-from django.urls import path
-from django.utils.decorators import async_only_middleware
-from django.utils.deprecation import MiddlewareMixin
-from framework import FrameworkTest
+import pytest
 
 import redlock
+from framework import FrameworkTest
+
+pytest.importorskip("django")
+
+from asgiref.sync import ThreadSensitiveContext  # noqa: E402
+from django.conf import settings  # noqa: E402
+from django.core.asgi import get_asgi_application  # noqa: E402
+from django.core.wsgi import get_wsgi_application  # noqa: E402
+from django.http import HttpResponse  # noqa: E402
+from django.urls import path  # noqa: E402
+from django.utils.decorators import async_only_middleware  # noqa: E402
+from django.utils.deprecation import MiddlewareMixin  # noqa: E402
 
 site = types.SimpleNamespace(lock=None, in_view=queue.Queue())
 

@@ -3,8 +3,11 @@
 import asyncio
 import json
 
-import fastapi
+import pytest
+
 from framework import FrameworkTest
+
+fastapi = pytest.importorskip("fastapi")
 
 
 async def get(application, path):

@@ -1,14 +1,16 @@
-"""gunicorn with each kind of worker. web.py is opened before the workers are forked."""
+"""gunicorn with each kind of worker. web.py is imported before the workers are forked."""
 
 import concurrent.futures
 import signal
 import threading
 
 from framework import FrameworkTest
+from support import needs
 
 
+@needs("gunicorn")
 class Gunicorn:
-    """What holds for each kind of worker."""
+    """The tests for each kind of worker."""
 
     options = ()
 
@@ -67,10 +69,12 @@ class Gthread(Gunicorn, OtherRequests, FrameworkTest):
     options = ("--threads=20",)
 
 
+@needs("gevent")
 class Gevent(Gunicorn, OtherRequests, FrameworkTest):
     pass
 
 
+@needs("eventlet")
 class Eventlet(Gunicorn, OtherRequests, FrameworkTest):
     options = ("--graceful-timeout=4",)  # Its workers let this pass even if they have no request.
 

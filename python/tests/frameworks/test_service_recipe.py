@@ -10,15 +10,18 @@ import sys
 from billing import BUSY
 from framework import FrameworkTest
 from processes import until
+from project import ROOT
+from support import needs
 
 # The docs suite checks that the recipe is an excerpt of this file.
-UNIT = pathlib.Path(__file__).resolve().parents[3] / "examples/billing.service"
+UNIT = ROOT / "examples/billing.service"
 
 
 def setting(name: str) -> str:
     return str(re.findall(f"(?m)^{name}=(.*)", UNIT.read_text(encoding="utf-8"))[0])
 
 
+@needs("gunicorn")
 class Service(FrameworkTest):
     def setUp(self) -> None:
         super().setUp()

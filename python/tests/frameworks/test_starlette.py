@@ -3,12 +3,17 @@
 import asyncio
 import gc
 
+import pytest
+
+import manual
 import redlock.asyncio
 from framework import FrameworkTest
-from starlette.applications import Starlette
-from starlette.responses import StreamingResponse
-from starlette.routing import Route
-from support import recipe
+
+pytest.importorskip("starlette")
+
+from starlette.applications import Starlette  # noqa: E402
+from starlette.responses import StreamingResponse  # noqa: E402
+from starlette.routing import Route  # noqa: E402
 
 
 async def disconnect_after_one_row(application):
@@ -32,7 +37,7 @@ class Streaming(FrameworkTest):
     def setUp(self):
         super().setUp()
         self.guide = {}
-        exec(recipe("Generators and streaming responses"), self.guide)
+        exec(manual.block("docs/python.md", "python export.py"), self.guide)
         gc.disable()
         self.addCleanup(gc.enable)
 

@@ -1,10 +1,10 @@
-"""uWSGI opens web.py, and then forks its workers without running the hooks of Python."""
+"""uWSGI imports web.py, and then forks its workers without running the hooks of Python."""
 
 import os
 import pathlib
 import shutil
 import signal
-import sys
+import unittest
 
 from framework import FrameworkTest
 
@@ -16,6 +16,7 @@ with web.client.lock("migrate"):
 """
 
 
+@unittest.skipUnless(UWSGI, "this needs uwsgi_python3")
 class Uwsgi(FrameworkTest):
     def check(self, *options):
         command = [UWSGI, "--master", "--die-on-term", "--need-app", "--processes=2"]
@@ -38,8 +39,3 @@ class Uwsgi(FrameworkTest):
         module.write_text(MIGRATE, encoding="ascii")
         # The pause is in C, where the master keeps the GIL.
         self.check(f"--import={module}", "--hook-post-app=exec:sleep 0.5")
-
-
-if UWSGI is None:
-    print("skipped: there is no uwsgi_python3")
-    sys.exit(77)

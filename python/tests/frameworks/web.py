@@ -6,7 +6,7 @@ For uWSGI: uwsgi --master --processes 2 --module web
 import invoices
 import redlock
 
-client = redlock.Client()  # One for all workers: each of them connects by itself.
+client = redlock.Client()  # Each worker opens its own connections.
 
 
 def application(environ, start_response):

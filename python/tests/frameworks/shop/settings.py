@@ -1,4 +1,4 @@
-"""For Django. The servers of the locks stand here, with the other settings."""
+"""Django's settings, which include the lock servers."""
 
 import os
 
