@@ -79,7 +79,7 @@ func TestABlockedLoggerStallsNeitherLocksNorClose(t *testing.T) {
 	output := logged{blocked: make(chan struct{})}
 	only := newServer(t)
 	only.kill()
-	client := openedFor(t, []string{"unix://" + only.address},
+	client := openedFor(t, []string{"unix://" + only.socket},
 		&Options{Logger: output.logger(), Guard: "durable", ReconnectMax: 100 * time.Millisecond})
 	acquired := make(chan error, 1)
 	go func(ctx context.Context) {

@@ -1,4 +1,4 @@
-# The tests of the package are built by ninja: the first time, that takes longer than they do.
+# Ninja builds the package's tests, because compiling them can take longer than running them.
 
 go = find_program('go', required: false)
 go_build = [bash, files('../tools/package/go_build.sh')]
@@ -28,9 +28,12 @@ elif have_cli and have_server
     depfile: 'package.test.d',
     command: [go_build, 'tests', meson.current_source_dir(), '@OUTPUT@', '@DEPFILE@'],
   )
-  # Many at once by themselves.
-  test('go package', files('run_tests.sh'), suite: 'go', timeout: 300, is_parallel: false,
-    args: [meson.project_build_root(), '27500', go_tests], depends: redlock_tool)
-  test('go programs', files('../test/examples/test_go_programs.sh'), suite: 'go', timeout: 300,
-    args: [meson.project_build_root(), '27900'], depends: redlock_tool)
+  # This program runs many tests in parallel. Before Meson 1.4, test() cannot run a custom target.
+  test('go package', find_program('env'), suite: 'go', timeout: 300, is_parallel: false,
+    args: [go_tests.full_path(), '-test.timeout=10m'], workdir: meson.current_source_dir(),
+    depends: go_tests)
+  foreach name : run_command(list_tests, '../test/go/test_', '.py', check: true).stdout().split()
+    test('go ' + name, pytest, suite: 'go', args: files('../test/go/test_' + name + '.py'),
+      env: pytest_env, depends: redlock_tool, timeout: 300)
+  endforeach
 endif

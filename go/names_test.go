@@ -1,6 +1,6 @@
 package redlock
 
-// Names that only these tests know.
+// A DNS resolver for host names that the tests define.
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	known    sync.Map // From names to lists of addresses.
+	known    sync.Map // Maps host names to lists of addresses.
 	resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		mine, theirs := net.Pipe()
 		go answerNames(theirs)
@@ -20,7 +20,7 @@ var (
 	}}
 )
 
-// answerNames is a name server for one connection: RFC 1035.
+// answerNames answers the DNS queries (RFC 1035) on one connection.
 func answerNames(conn net.Conn) {
 	defer conn.Close()
 	for {

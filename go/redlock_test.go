@@ -1,6 +1,6 @@
 package redlock
 
-// On the servers in REDLOCK_NODES: see run_tests.sh.
+// On the servers in REDLOCK_NODES: see TestMain.
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 package redlock
 
-// Servers of the tests, and what they are asked without the package.
+// Redis servers for the tests, and a minimal client that inspects them without using the package.
 
 import (
 	"bufio"
@@ -13,98 +13,170 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 )
 
-// server is one that tests can ask; and hurt, if they have started it.
+// server is a Redis process that keeps its data in memory.
 type server struct {
-	network, address string
-	port             int
-	folder, program  string
-	process          *exec.Cmd
-	life             *os.File // The server ends when this is closed, also by the end of the tests.
-	over             chan struct{}
+	port                    int
+	reservation             net.PacketConn // See reservePort.
+	folder, socket, program string
+	process                 *exec.Cmd
+	lifeline                *os.File // Closing this pipe kills the server, so it cannot outlive the tests.
+	exited                  chan struct{}
 }
 
-var lastPort int32
+// sharedServers are the three servers of REDLOCK_NODES, followed by that of PLAIN_NODE.
+var sharedServers []*server
 
-// newServer returns a new server with data in memory alone. In the lines of its configuration, PORT is its port. Clients need
+// startSharedServers sets REDLOCK_NODES to servers that vote at once, and PLAIN_NODE to one that is subject to
+// the restart guard.
+func startSharedServers() error {
+	for len(sharedServers) < 4 {
+		s, err := startServer()
+		if err != nil {
+			return err
+		}
+		sharedServers = append(sharedServers, s)
+	}
+	for _, each := range sharedServers[:3] {
+		if err := each.voteAtOnce(); err != nil {
+			return err
+		}
+	}
+	os.Setenv("REDLOCK_NODES", strings.Join(urlsOf(sharedServers[:3]), ","))
+	os.Setenv("PLAIN_NODE", "unix://"+sharedServers[3].socket)
+	return nil
+}
+
+// newServer starts a server for one test. In the extra configuration lines, PORT stands for its port. Clients need
 // NoRestartGuard for it.
 func newServer(t *testing.T, lines ...string) *server {
 	t.Helper()
+	s, err := startServer(lines...)
+	if errors.Is(err, exec.ErrNotFound) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.remove)
+	return s
+}
+
+// startServer tries several ports, because a program that is not a test may be listening on a reserved one.
+func startServer(lines ...string) (s *server, err error) {
+	for tries := 0; s == nil && tries < 10; tries++ {
+		s, err = tryServer(lines)
+	}
+	return s, err
+}
+
+func tryServer(lines []string) (*server, error) {
 	program, err := exec.LookPath("redis-server")
 	if err != nil {
 		program, err = exec.LookPath("valkey-server")
 	}
 	if err != nil {
-		t.Skip(err)
+		return nil, err
 	}
-	folder, err := os.MkdirTemp("", "rl-go-") // The path of a socket must be short: that of t.TempDir() is not.
+	s := &server{program: program}
+	if s.port, s.reservation, err = reservePort(); err != nil {
+		return nil, err
+	}
+	// The path of t.TempDir() is too long for a Unix socket.
+	if s.folder, err = os.MkdirTemp("", "rl-go-"); err != nil {
+		return nil, err
+	}
+	s.socket = filepath.Join(s.folder, "s")
+	text := fmt.Sprintf("port %d\nbind 127.0.0.1\nunixsocket %s\nsave \"\"\ndir %s\nuser keeper on nopass ~* &* +@all\n%s\n",
+		s.port, s.socket, s.folder, strings.ReplaceAll(strings.Join(lines, "\n"), "PORT", strconv.Itoa(s.port)))
+	if err = os.WriteFile(filepath.Join(s.folder, "conf"), []byte(text), 0o600); err == nil {
+		err = s.run()
+	}
 	if err != nil {
-		t.Fatal(err)
+		s.remove()
+		return nil, err
 	}
-	s := &server{network: "unix", address: filepath.Join(folder, "s"), folder: folder, program: program}
-	t.Cleanup(func() { s.kill(); _ = os.RemoveAll(folder) })
-	for free := false; !free; free = s.run(t) {
-		s.port = int(atomic.AddInt32(&lastPort, 1))
-		text := fmt.Sprintf("port %d\nbind 127.0.0.1\nunixsocket %s\nsave \"\"\ndir %s\nuser keeper on nopass ~* &* +@all\n%s\n",
-			s.port, s.address, folder, strings.Join(lines, "\n"))
-		text = strings.ReplaceAll(text, "PORT", strconv.Itoa(s.port))
-		if err := os.WriteFile(filepath.Join(folder, "conf"), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return s
+	return s, nil
 }
 
-// run returns false if another program has the port.
-func (s *server) run(t *testing.T) bool {
-	t.Helper()
-	end, life, err := os.Pipe()
+// reservePort picks a port below those that the kernel gives to outgoing connections. It binds that
+// port for UDP, as test/support/free_ports.py does, so that no other test takes it while its server is down.
+func reservePort() (int, net.PacketConn, error) {
+	const first, count = 25000, 6000
+	start := time.Now().Nanosecond() / 1000
+	for i := 0; i < count; i++ {
+		port := first + (start+i)%count
+		if reservation, err := net.ListenPacket("udp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			return port, reservation, nil
+		}
+	}
+	return 0, nil, errors.New("no free port")
+}
+
+// run starts the process, and returns when it answers.
+func (s *server) run() error {
+	input, lifeline, err := os.Pipe()
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
-	defer end.Close()
-	s.process = exec.Command("sh", "-c", `exec 3<&0; { read -r _ <&3 || kill -KILL $$; } & exec "$0" "$1" 3<&-`,
+	defer input.Close()
+	process := exec.Command("sh", "-c", `exec 3<&0; { read -r _ <&3 || kill -KILL $$; } & exec "$0" "$1" 3<&-`,
 		s.program, filepath.Join(s.folder, "conf"))
-	s.process.Stdin = end
-	if err := s.process.Start(); err != nil {
-		t.Skip(err)
+	process.Stdin = input
+	if err := process.Start(); err != nil {
+		return err
 	}
-	over := make(chan struct{})
-	s.life, s.over = life, over
-	go func() { _ = s.process.Wait(); close(over) }()
+	exited := make(chan struct{})
+	s.process, s.lifeline, s.exited = process, lifeline, exited
+	go func() { _ = process.Wait(); close(exited) }()
 	for {
 		select {
-		case <-over:
+		case <-exited:
 			s.kill()
-			return false
+			return fmt.Errorf("%s did not start on port %d", s.program, s.port)
 		case <-time.After(5 * time.Millisecond):
 		}
-		if _, err := s.say("PING"); err == nil {
-			return true
+		if _, err := s.command("PING"); err == nil {
+			return nil
 		}
 	}
 }
 
-// kill returns when its process is over.
+// voteAtOnce makes the server look as if it had been running for longer than any lease.
+func (s *server) voteAtOnce() error {
+	info, err := s.command("INFO", "server")
+	if err == nil {
+		_, rest, _ := strings.Cut(info, "run_id:")
+		_, err = s.command("SET", "redlock:incarnation", strings.Fields(rest)[0]+":1:0")
+	}
+	return err
+}
+
+// kill returns when the process has exited.
 func (s *server) kill() {
 	if s.process != nil {
 		_ = s.process.Process.Kill()
-		<-s.over
-		_, _ = s.life.WriteString("over\n")
-		_ = s.life.Close()
+		<-s.exited
+		_, _ = s.lifeline.WriteString("exited\n")
+		_ = s.lifeline.Close()
 		s.process = nil
 	}
 }
 
-// restart: it has forgotten everything.
+// remove kills the server, and frees its directory and its port.
+func (s *server) remove() {
+	s.kill()
+	_ = os.RemoveAll(s.folder)
+	_ = s.reservation.Close()
+}
+
+// restart brings the server back on the same port, without its data.
 func (s *server) restart(t *testing.T) {
 	t.Helper()
 	s.kill()
-	until(t, "its port", func() bool { return s.run(t) })
+	until(t, "the restart", func() bool { return s.run() == nil })
 }
 
 func (s *server) signal(t *testing.T, name string) {
@@ -118,7 +190,8 @@ func (s *server) signal(t *testing.T, name string) {
 func (s *server) freeze(t *testing.T) { t.Helper(); s.signal(t, "STOP") }
 func (s *server) thaw(t *testing.T)   { t.Helper(); s.signal(t, "CONT") }
 
-func (s *server) url() string { return fmt.Sprint("redis://127.0.0.1:", s.port) }
+func (s *server) address() string { return fmt.Sprint("127.0.0.1:", s.port) }
+func (s *server) url() string     { return "redis://" + s.address() }
 
 func urlsOf(servers []*server) []string {
 	urls := []string{}
@@ -128,53 +201,41 @@ func urlsOf(servers []*server) []string {
 	return urls
 }
 
-// cluster has the servers of REDLOCK_NODES, which tests must not hurt.
+// cluster returns the servers of REDLOCK_NODES. Tests share them, and must not stop them.
 func cluster(t *testing.T) []*server {
 	t.Helper()
-	if os.Getenv("REDLOCK_NODES") == "" {
-		t.Skip("REDLOCK_NODES is not set")
+	if sharedServers == nil {
+		t.Skip("this needs redis-server or valkey-server")
 	}
-	servers := []*server{}
-	for _, url := range strings.Split(os.Getenv("REDLOCK_NODES"), ",") {
-		_, address, _ := strings.Cut(url, "://")
-		_, port, _ := net.SplitHostPort(address)
-		number, _ := strconv.Atoi(port)
-		servers = append(servers, &server{network: "tcp", address: address, port: number})
-	}
-	return servers
+	return sharedServers[:3:3]
 }
 
 func urlsOfCluster(t *testing.T) []string {
 	t.Helper()
-	cluster(t)
-	return strings.Split(os.Getenv("REDLOCK_NODES"), ",")
+	return urlsOf(cluster(t))
 }
 
-// ---- Questions ----
+// ---- Commands ----
 
-// say returns the answer, with its parts in lines.
-func (s *server) say(words ...string) (string, error) {
-	conn, err := net.Dial(s.network, s.address)
+// command sends a command and returns the reply, with one line for each element of an array.
+func (s *server) command(args ...string) (string, error) {
+	conn, err := net.Dial("unix", s.socket)
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(20 * time.Second))
 	replies := bufio.NewReader(conn)
-	if s.folder != "" {
-		words = append([]string{"AUTH", "keeper", "any"}, words...)
-		if _, err := exchange(conn, replies, words[:3]); err != nil {
-			return "", err
-		}
-		words = words[3:]
+	if _, err := exchange(conn, replies, []string{"AUTH", "keeper", "any"}); err != nil {
+		return "", err
 	}
-	return exchange(conn, replies, words)
+	return exchange(conn, replies, args)
 }
 
-func exchange(conn net.Conn, replies *bufio.Reader, words []string) (string, error) {
-	text := fmt.Sprintf("*%d\r\n", len(words))
-	for _, word := range words {
-		text += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+func exchange(conn net.Conn, replies *bufio.Reader, args []string) (string, error) {
+	text := fmt.Sprintf("*%d\r\n", len(args))
+	for _, arg := range args {
+		text += fmt.Sprintf("$%d\r\n%s\r\n", len(arg), arg)
 	}
 	if _, err := conn.Write([]byte(text)); err != nil {
 		return "", err
@@ -210,30 +271,30 @@ func readReply(replies *bufio.Reader) (string, error) {
 	return strings.Join(parts, "\n"), nil
 }
 
-func (s *server) ask(t *testing.T, words ...string) string {
+func (s *server) ask(t *testing.T, args ...string) string {
 	t.Helper()
-	answer, err := s.say(words...)
+	answer, err := s.command(args...)
 	if err != nil {
-		t.Fatal(words, err)
+		t.Fatal(args, err)
 	}
 	return answer
 }
 
-func askAll(t *testing.T, servers []*server, words ...string) {
+func askAll(t *testing.T, servers []*server, args ...string) {
 	t.Helper()
 	for _, each := range servers {
-		each.ask(t, words...)
+		each.ask(t, args...)
 	}
 }
 
-// count says how many servers have the key.
+// count returns how many servers have the key.
 func count(t *testing.T, servers []*server, key string) int {
 	t.Helper()
-	many := 0
+	total := 0
 	for _, each := range servers {
 		if each.ask(t, "EXISTS", key) == "1" {
-			many++
+			total++
 		}
 	}
-	return many
+	return total
 }

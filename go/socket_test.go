@@ -45,7 +45,7 @@ func rogue(t *testing.T, config *tls.Config, serve func(net.Conn)) int {
 func flood(behind *server, sent *int64) func(net.Conn) {
 	messages := bytes.Repeat([]byte("*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\nmore\r\n"), 2000)
 	return func(client net.Conn) {
-		redis, err := net.Dial(behind.network, behind.address)
+		redis, err := net.Dial("unix", behind.socket)
 		if err != nil {
 			return
 		}

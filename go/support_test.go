@@ -1,45 +1,50 @@
 package redlock
 
-// What all tests share.
+// Setup and helpers for all tests.
 
 import (
 	"context"
 	"errors"
 	"flag"
+	"log"
 	"net"
 	"os"
-	"strconv"
+	"os/exec"
 	"testing"
 	"time"
 )
 
-// TEST_PORT is the first port for servers that tests start.
 func TestMain(m *testing.M) {
-	os.Setenv("REDLOCK_CONFIG", os.DevNull) // The settings of this machine are not for tests,
-	net.DefaultResolver = resolver          // nor are its name servers.
-	_ = flag.Set("test.parallel", "8")      // Most of the time, tests wait.
-	port, _ := strconv.Atoi(os.Getenv("TEST_PORT"))
-	if port == 0 {
-		port = 20000 + os.Getpid()%10000 // Below those that the system gives to clients.
+	// Tests must not use this machine's settings, servers or name servers.
+	os.Setenv("REDLOCK_CONFIG", os.DevNull)
+	os.Unsetenv("REDLOCK_NODES")
+	net.DefaultResolver = resolver
+	_ = flag.Set("test.parallel", "8") // The tests spend most of their time waiting.
+
+	// Without a server program, the tests that need one are skipped.
+	if err := startSharedServers(); err != nil && !errors.Is(err, exec.ErrNotFound) {
+		log.Fatal(err)
 	}
-	lastPort = int32(port)
 	code := m.Run()
+	for _, each := range sharedServers {
+		each.remove()
+	}
 	_ = os.RemoveAll(certificates.folder)
 	os.Exit(code)
 }
 
-// until waits for something that has to come.
+// until waits for a condition, and fails the test after 30 seconds.
 func until(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	for end := time.Now().Add(30 * time.Second); !condition(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("this did not come: ", what)
+			t.Fatal("timed out waiting for:", what)
 		}
 	}
 }
 
-// openedFor returns a client that the test does not have to close. Unless options says otherwise, servers have time to answer:
-// all processors may be busy.
+// openedFor returns a client that is closed after the test. Its timeouts are long unless options sets them,
+// because all processors may be busy.
 func openedFor(t *testing.T, urls []string, options *Options) *Client {
 	t.Helper()
 	patient := Options{}
@@ -66,7 +71,7 @@ func connected(t *testing.T) *Client {
 	return openedFor(t, urlsOfCluster(t), nil)
 }
 
-// works: locks can be acquired, extended and released.
+// works checks that a lock can be acquired, extended and released.
 func works(t *testing.T, client *Client) {
 	t.Helper()
 	lock := taken(t, client, "works", nil)
@@ -90,7 +95,7 @@ func isFree(t *testing.T, client *Client, resource string) bool {
 	return err == nil
 }
 
-// within returns a context with a limit.
+// within returns a context with a timeout.
 func within(t *testing.T, limit time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)

@@ -141,7 +141,7 @@ func TestAWaitThatWasInVainSaysWhatTheServersAnswered(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &why) || !strings.Contains(err.Error(), "held") {
 		t.Fatal(err)
 	}
-	if len(why.Answers) != len(cluster(t)) || why.Answers[0].Server != cluster(t)[0].address {
+	if len(why.Answers) != len(cluster(t)) || why.Answers[0].Server != cluster(t)[0].address() {
 		t.Errorf("%+v", why.Answers)
 	}
 }

@@ -1,58 +1,89 @@
-#!/bin/sh
-# test_go_programs.sh BUILD_ROOT FIRST_PORT - programs that use the Go package: one in another
-# module, and its examples.
-. "$(dirname "$0")/../support/harness.sh"
+"""Programs that use the Go package: one in another module, and its examples."""
 
-root=$(cd "$(dirname "$0")/../.." && pwd)
-start_cluster 3
-GOTOOLCHAIN=local
-GOFLAGS='-mod=mod -buildvcs=false'
-GOPROXY=off
-export GOTOOLCHAIN GOFLAGS GOPROXY
+import json
+import os
+import shutil
+import signal
+import subprocess
 
-# ---- Another module ---------------------------------------------------------------------------------
+import pytest
+
+import project
+from processes import Program, hold, redlock, until
+from project import ROOT
+
+pytestmark = pytest.mark.skipif(not project.has("go"), reason="this needs a build with Go")
+
+
+def go(*arguments, cwd=None):
+    env = dict(os.environ, GOTOOLCHAIN="local", GOFLAGS="-mod=mod -buildvcs=false", GOPROXY="off")
+    return subprocess.check_output(["go", *arguments], cwd=cwd, env=env, input="", text=True)
+
+
+def status(name):
+    return json.loads(redlock("status --json", name).out)
+
+
+@pytest.fixture(scope="module")
+def examples(tmp_path_factory):
+    """A directory with the executables of go/examples."""
+    directory = tmp_path_factory.mktemp("examples")
+    go("build", "-o", directory, "./examples/...", cwd=ROOT / "go")
+    return directory
+
+
+@pytest.fixture
+def nodes(new_servers, monkeypatch):
+    monkeypatch.setenv("REDLOCK_NODES", ",".join(server.url for server in new_servers(3)))
+
 
 # The package was in examples/go, where programs still look for it.
-mkdir "$dir/job"
-cp "$root/go/internal/holder/main.go" "$dir/job"
-cd "$dir/job" || exit 1
-go mod init example.com/job
-for path in go examples/go; do
-	out=$(go mod edit -replace "redlock=$root/$path" && go get redlock && go run . </dev/null)
-	claim "another module gets the package from $path" "$? $(echo "$out" | xargs)" = "0 held still held"
-done
+@pytest.mark.parametrize("path", ["go", "examples/go"])
+def test_another_module_gets_the_package(nodes, path):
+    shutil.copy(ROOT / "go/internal/holder/main.go", ".")
+    go("mod", "init", "example.com/job")
+    go("mod", "edit", "-replace", f"redlock={ROOT / path}")
+    go("get", "redlock")
+    assert go("run", ".") == "held\nstill held\n"
 
-# ---- The example ------------------------------------------------------------------------------------
 
-cd "$root/go" && go build -o "$dir/nightly" ./examples/nightly
-claim "the example is built" $? -eq 0
-out=$("$dir/nightly")
-claim "it does its job" "$? $(echo "$out" | xargs)" = "0 step 1 step 2 step 3 step 4 step 5"
-hold nightly-report
-"$dir/nightly" 2>"$dir/error" &
-waiter=$!
-await_status nightly-report '"in_line": *1'
-kill -INT "$waiter"
-wait "$waiter"
-claim "a signal ends its wait" "$?$(grep -c 'context canceled' "$dir/error")" = "11"
-"$dir/nightly" 2>"$dir/error"
-claim "its patience ends, too" "$?$(grep -c 'still held by another' "$dir/error")" = "11"
-let_go
+def test_the_example_does_its_job(examples, nodes):
+    job = Program(f"{examples}/nightly").wait()
+    assert (job.code, job.out) == (0, "step 1\nstep 2\nstep 3\nstep 4\nstep 5\n")
 
-# ---- A job that runs once ---------------------------------------------------------------------------
 
-go build -o "$dir/once" ./examples/once
-"$dir/once" -head-start 0 >"$dir/ran" 2>"$dir/error" &
-first=$!
-await_status nightly '"held": *true'
-kill -TERM "$first" 2>/dev/null
-wait "$first"
-"$dir/once" -head-start 0 >>"$dir/ran"
-claim "a job is not repeated after a signal" "$? $(cat "$dir/ran")" = "0 The job runs."
-REDLOCK_NODES=unix://$dir/none timeout 6 "$dir/once" -head-start 0 -ttl 6s >"$dir/ran" 2>"$dir/error"
-claim "without servers, it fails before the protection ends" "$?$(cat "$dir/ran")" = "1"
-start_plain_server
-printf 'max-ttl = 6s\nttl = 6s\nnode-may-change = yes\n' >"$dir/short.conf"
-out=$(REDLOCK_CONFIG=$dir/short.conf REDLOCK_NODES=$PLAIN_NODE "$dir/once" -head-start 6s -ttl 6s)
-claim "it runs on a server whose startup delay has not begun" "$? $out" = "0 The job runs."
-finish
+def test_a_signal_ends_its_wait(examples, nodes):
+    hold("nightly-report")
+    job = Program(f"{examples}/nightly")
+    until(lambda: status("nightly-report")["in_line"] == 1)
+    job.end(signal.SIGINT)
+    assert (job.code, job.err.count("context canceled")) == (1, 1)
+
+
+def test_its_wait_times_out(examples, nodes):
+    hold("nightly-report")
+    job = Program(f"{examples}/nightly").wait()
+    assert (job.code, job.err.count("still held by another")) == (1, 1)
+
+
+def test_a_job_is_not_repeated_after_a_signal(examples, nodes):
+    first = Program(f"{examples}/once", "-head-start=0")
+    until(lambda: first.out and status("nightly")["held"])
+    first.end()
+    second = Program(f"{examples}/once", "-head-start=0").wait()
+    assert (second.code, first.out + second.out) == (0, "The job runs.\n")
+
+
+def test_without_servers_a_job_fails_before_the_protection_ends(examples, place, monkeypatch):
+    monkeypatch.setenv("REDLOCK_NODES", f"unix://{place}/none")
+    job = Program("timeout", "6", f"{examples}/once", "-head-start=0", "-ttl=6s").wait()
+    assert (job.code, job.out) == (1, "")
+
+
+def test_a_job_runs_on_a_server_whose_startup_delay_has_not_begun(
+        examples, new_servers, place, monkeypatch):
+    (place / "short.conf").write_text("max-ttl = 6s\nttl = 6s\nnode-may-change = yes\n")
+    monkeypatch.setenv("REDLOCK_CONFIG", f"{place}/short.conf")
+    monkeypatch.setenv("REDLOCK_NODES", f"unix://{new_servers(1, fresh=True)[0].path}")
+    job = Program(f"{examples}/once", "-head-start=6s", "-ttl=6s").wait()
+    assert (job.code, job.out) == (0, "The job runs.\n")
