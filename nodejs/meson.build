@@ -1,5 +1,5 @@
-# build/nodejs is the package for Node.js as npm unpacks it, for tests and for those who develop it. What is
-# to be published is made by tools/package/npm.sh, with the same compiler on each machine.
+# build/nodejs is the Node.js package as npm would unpack it, for tests and development. The package to
+# publish comes from ./dev package node, which uses the same compiler on every machine.
 
 node = find_program('node', 'nodejs', version: '>= 18', required: false)
 npm_package = [bash, files('../tools/package/npm_package.sh')]
@@ -10,7 +10,7 @@ endif
 have_nodejs = nodejs_missing == ''
 
 if have_nodejs
-  # Which files they depend on, they say themselves: so new ones are seen, too.
+  # Both targets write dependency files, so new sources need not be listed here.
   nodejs_wasm = custom_target(
     'redlock.wasm',
     output: 'redlock.wasm',
@@ -29,27 +29,15 @@ if have_nodejs
   ]
 endif
 
-# Each file has 100 ports of its own, since its tests start servers again and again. Those of the other suites
-# are below these, and the system's own begin at 32768.
-nodejs_port = 29000
 if not have_nodejs
   test('nodejs', find_program('sh'), suite: 'nodejs',
     args: ['-c', 'echo "skipped: this needs $1"; exit 77', 'sh', nodejs_missing])
 elif have_server
-  foreach file : run_command('sh', '-c', 'ls test/*.test.js', check: false).stdout().split()
-    test(
-      'nodejs ' + file.split('/')[1].split('.')[0],
-      find_program('timeout'),
-      args: ['--kill-after=5', '80', node.full_path(), '--test', files(file)], # meson would wait for what its children leave.
-      env: {
-        'REDLOCK_PACKAGE': meson.current_build_dir(),
-        'TEST_PORT': nodejs_port.to_string(),
-      },
-      depends: nodejs_package,
-      suite: 'nodejs',
-      timeout: 90,
-    )
-    nodejs_port += 100
+  foreach name : run_command(list_tests, 'test/', '.test.js', check: true).stdout().split()
+    # After its own timeout, Meson would still wait for the processes that a test has left behind.
+    test('nodejs ' + name, find_program('timeout'), suite: 'nodejs',
+      args: ['--kill-after=5', '80', node.full_path(), '--test', files('test' / name + '.test.js')],
+      env: {'REDLOCK_PACKAGE': meson.current_build_dir()}, depends: nodejs_package, timeout: 90)
   endforeach
 endif
 

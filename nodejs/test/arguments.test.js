@@ -51,7 +51,7 @@ for (const worker of [false, true]) describe(`with worker: ${worker}`, () => {
   });
 
   it('a dropped client is closed although its callbacks refer to it', async () => {
-    const { status, complained } = await javascript(`
+    const { status, stderr } = await javascript(`
       require('node:v8').setFlagsFromString('--expose-gc');
       const collect = require('node:vm').runInNewContext('gc');
       const request = new (require('node:async_hooks').AsyncLocalStorage)();
@@ -59,7 +59,7 @@ for (const worker of [false, true]) describe(`with worker: ${worker}`, () => {
       const lock = await request.run({}, () => {
         const use = () => client;
         const client = request.getStore().client =
-          new Redlock(words, { worker: ${worker}, onQuorum: use, trace: use });
+          new Redlock(args, { worker: ${worker}, onQuorum: use, trace: use });
         return client.acquire('dropped', { ttl: 60000 });
       });
       const turn = () => new Promise((resolve) => { setTimeout(resolve, 20); }).then(() => collect());
@@ -71,7 +71,7 @@ for (const worker of [false, true]) describe(`with worker: ${worker}`, () => {
         if (i > 1000) throw new Error('the client is still open');
         await turn();
       }`, urlsOf(servers)).end();
-    assert.deepEqual([status, complained], [0, '']);
+    assert.deepEqual([status, stderr], [0, '']);
   });
 });
 

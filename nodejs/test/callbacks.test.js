@@ -42,16 +42,16 @@ describe('a callback that throws', { concurrency: true }, () => {
     const begin = `const name = 'throws ${i}'; const client = new Redlock();`;
 
     it(`${where} is an uncaught exception, and the locks are released`, async () => {
-      const { status, complained } = await javascript(`${begin}
+      const { status, stderr } = await javascript(`${begin}
         await client.acquire('held ' + name, { ttl: 60000 });
         ${text}`, [], environment).end();
       assert.equal(status, 1);
-      assert.match(complained, /Error: here/);
+      assert.match(stderr, /Error: here/);
       await until(async () => await count(servers, `held throws ${i}`) === 0);
     });
 
     it(`${where} does the client no harm if the program survives it`, async () => {
-      const { status, said, complained } = await javascript(`${begin}
+      const { status, stdout, stderr } = await javascript(`${begin}
         const caught = new Promise((resolve) => {
           process.on('uncaughtException', ({ message }) => resolve(message));
         });
@@ -60,7 +60,7 @@ describe('a callback that throws', { concurrency: true }, () => {
         console.log(await caught);
         await client.using(name, () => console.log(held.held));
         await held.release();`, [], environment).end();
-      assert.deepEqual([status, said, complained], [0, 'here\ntrue', '']);
+      assert.deepEqual([status, stdout, stderr], [0, 'here\ntrue', '']);
     });
   }
 

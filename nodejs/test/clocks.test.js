@@ -1,12 +1,9 @@
 'use strict';
-// Programs, mostly tests, that put other clocks and timers in the place of those of Node.js.
+// Locks keep working in programs that replace the clocks and timers of Node.js, as tests often do.
 
 const assert = require('node:assert/strict');
-const path = require('node:path');
 const { before, describe, it } = require('node:test');
-const { clientOf, javascript, startServers, urlsOf } = require('./support.js');
-
-const folder = path.dirname(require.resolve(process.env.REDLOCK_PACKAGE ?? '../../build/nodejs'));
+const { clientOf, folder, javascript, startServers, urlsOf } = require('./support.js');
 
 let servers;
 let fence;
@@ -17,24 +14,24 @@ before(async (t) => {
   await lock.release();
 });
 
-// The package is loaded once more, after what has been done to the clocks.
-const loadAnew = `
+// javascript() has already loaded the package, so load() first removes it from the module cache.
+const reload = `
   const load = () => {
     for (const file of Object.keys(require.cache)) delete require.cache[file];
-    return require(words[0]);
+    return require(packagePath);
   };`;
 
-// Each way to replace the clocks: how the package is loaded, and what is done to the clocks.
+// Each snippet defines load(), which loads the package, and fake(), which replaces the clocks.
 const kinds = {
   'as Sinon does': `
-    ${loadAnew}
+    ${reload}
     const fake = () => fakes.fake(globalThis, {});`,
   'as Jest does': `
     const { scope, load: get } = fakes.context();
-    const load = () => get(words[0] + '/index.js');
+    const load = () => get(packagePath + '/index.js');
     const fake = () => fakes.fake(scope, { nextTick: true });`,
   'with node:test': `
-    ${loadAnew}
+    ${reload}
     const { mock } = require('node:test');
     const apis = ['setTimeout', 'setInterval', 'setImmediate'];
     const fake = () => {
@@ -45,56 +42,58 @@ const kinds = {
       }
     };`,
 };
-const whens = ['before it loads the package', 'before it makes a client', 'while it has a client'];
+const moments =
+  ['before it loads the package', 'before it makes a client', 'while it has a client'];
 
 const program = (kind, when) => `
-  const fakes = require(words[1]);
+  const [packagePath, fakesPath, urls, id, earlierFence] = args;
+  const fakes = require(fakesPath);
   const { setTimeout: realTimeout } = globalThis;
   const wait = (ms) => new Promise((resolve) => { realTimeout(resolve, ms); });
   const { hrtime } = process;
   ${kinds[kind]}
-  if (${when === whens[0]}) fake();
+  if (${when === moments[0]}) fake();
   const { Redlock } = load();
-  if (${when === whens[1]}) fake();
-  const client = new Redlock(words[2]);
-  await (await client.acquire('other ' + words[3])).release();
-  if (${when === whens[2]}) fake();
+  if (${when === moments[1]}) fake();
+  const client = new Redlock(urls);
+  await (await client.acquire('other ' + id)).release();
+  if (${when === moments[2]}) fake();
 
-  // Longer than two leases.
-  const lock = await client.acquire('renewed ' + words[3], { ttl: 1500, renew: true });
+  // The wait is longer than two TTLs, so the lock must be renewed.
+  const lock = await client.acquire('renewed ' + id, { ttl: 1500, renew: true });
   await wait(4000);
   console.log('renewed:', lock.held);
-  await client.acquire('renewed ' + words[3], { wait: 300 }).catch(({ code }) => console.log(code));
+  await client.acquire('renewed ' + id, { wait: 300 }).catch(({ code }) => console.log(code));
   await lock.release();
 
-  // Nothing else wakes this client.
+  // With no lease to renew, no timer wakes the client, so each call must make progress by itself.
   const [begin] = hrtime();
-  for (let i = 0; i < 40; i++) await (await client.acquire('quick ' + words[3])).release();
+  for (let i = 0; i < 40; i++) await (await client.acquire('quick ' + id)).release();
   console.log('quick:', hrtime()[0] - begin < 10);
 
   const fenced = await client.acquire('clocks', { fence: true });
-  console.log('fence:', fenced.fence > words[4]);
-  const end = await client.acquire('ends ' + words[3], { ttl: 300 });
+  console.log('fence:', fenced.fence > earlierFence);
+  const brief = await client.acquire('brief ' + id, { ttl: 300 });
   await wait(500);
-  console.log('ends:', !end.held, end.signal.aborted);
+  console.log('expired:', !brief.held, brief.signal.aborted);
   await client.close();
   realTimeout(() => {
-    console.log('does not end');
+    console.log('the process does not exit');
     process.exit();
   }, 2000).unref();`;
 
 describe('clocks and timers are replaced', { concurrency: true }, () => {
   let number = 0;
   for (const kind of Object.keys(kinds)) {
-    // Only Jest does so before a program can load anything.
-    for (const when of kind === 'as Jest does' ? whens : whens.slice(1)) {
+    // Only Jest replaces the clocks before a program can load anything.
+    for (const when of kind === 'as Jest does' ? moments : moments.slice(1)) {
       it(`${kind}, ${when}`, { timeout: 60000 }, async () => {
-        const words = [folder, require.resolve('./fake_timers.js'), urlsOf(servers).join(),
+        const args = [folder, require.resolve('./fake_timers.js'), urlsOf(servers).join(),
           String(++number), String(fence)];
-        const { status, said, complained } = await javascript(program(kind, when), words).end();
-        assert.deepEqual([status, said.split('\n')],
-          [0, ['renewed: true', 'ETIMEDOUT', 'quick: true', 'fence: true', 'ends: true true']],
-          complained);
+        const { status, stdout, stderr } = await javascript(program(kind, when), args).end();
+        assert.deepEqual([status, stdout.split('\n')],
+          [0, ['renewed: true', 'ETIMEDOUT', 'quick: true', 'fence: true', 'expired: true true']],
+          stderr);
       });
     }
   }

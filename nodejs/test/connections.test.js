@@ -57,8 +57,8 @@ describe('the function for credentials', together, () => {
 describe('the settings of the machine', { skip: process.getuid() !== 0 }, () => {
   it('are not those of another user, if the program has the rights of its own', async () => {
     const text = 'process.seteuid(65534); new Redlock();';
-    const { complained } = await javascript(text, [], { REDLOCK_NODES: urlsOf(servers).join() }).end();
-    assert.match(complained, /RedlockError: .*REDLOCK_NODES/);
+    const { stderr } = await javascript(text, [], { REDLOCK_NODES: urlsOf(servers).join() }).end();
+    assert.match(stderr, /RedlockError: .*REDLOCK_NODES/);
   });
 });
 

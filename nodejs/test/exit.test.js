@@ -16,13 +16,13 @@ before(async () => {
 const LONG = '{ ttl: 60000 }';
 // Many programs start at once, so on a busy machine the default timeout could cause a warning.
 const PATIENT = '{ connectTimeout: 60000 }';
-const run = (text, ...words) =>
-  javascript(`const client = new Redlock(${PATIENT}); ${text}`, words, environment);
+const run = (text, ...args) =>
+  javascript(`const client = new Redlock(${PATIENT}); ${text}`, args, environment);
 const isFree = (name) => until(async () => await count(servers, name) === 0);
 
-async function play(text, ...words) {
-  const { status, complained } = await run(text, ...words).end();
-  assert.deepEqual([status, complained], [0, ''], text);
+async function play(text, ...args) {
+  const { status, stderr } = await run(text, ...args).end();
+  assert.deepEqual([status, stderr], [0, ''], text);
 }
 
 describe('locks are released at once', { concurrency: true }, () => {
@@ -41,10 +41,10 @@ describe('locks are released at once', { concurrency: true }, () => {
   };
   for (const [i, [end, status]] of Object.entries(ends).entries()) {
     it(`by ${end}`, async () => {
-      const text = `const lock = await client.acquire(words[0], ${LONG}); ${end};`;
+      const text = `const lock = await client.acquire(args[0], ${LONG}); ${end};`;
       const ended = await run(text, `end ${i}`).end();
-      assert.equal(ended.status, status, ended.complained);
-      if (status === 0) assert.equal(ended.complained, '');
+      assert.equal(ended.status, status, ended.stderr);
+      if (status === 0) assert.equal(ended.stderr, '');
       await isFree(`end ${i}`);
     });
   }
@@ -52,9 +52,9 @@ describe('locks are released at once', { concurrency: true }, () => {
   it('at whatever moment the program ends', async () => {
     const moments = [0, 0.3, 0.6, 1, 2, 4, 8];
     await Promise.all(moments.map((ms, i) => play(`
-      await client.acquire('warm ' + words[0], ${LONG})
-        .then((lock) => words[0] % 2 && lock.release());
-      client.acquire('moment ' + words[0], ${LONG});
+      await client.acquire('warm ' + args[0], ${LONG})
+        .then((lock) => args[0] % 2 && lock.release());
+      client.acquire('moment ' + args[0], ${LONG});
       const end = performance.now() + ${ms};
       const look = () => performance.now() < end ? setImmediate(look) : process.exit();
       look();`, i)));
@@ -96,11 +96,11 @@ describe('servers that hang do not keep a program from its end', () => {
         const lock = await client.acquire('hung ${i}', ${LONG});
         process.once('SIGUSR2', () => { ${end}; });
         console.log('held');`, [], { REDLOCK_NODES: urlsOf(own).join() }));
-      await Promise.all(programs.map((program) => program.says('held')));
+      await Promise.all(programs.map((program) => program.waitForOutput('held')));
       for (const server of own.slice(0, hung)) server.freeze();
       for (const { child } of programs) child.kill('SIGUSR2');
       for (const program of programs)
-        assert.deepEqual(await program.end(), { status: 0, said: 'held', complained: '' });
+        assert.deepEqual(await program.end(), { status: 0, stdout: 'held', stderr: '' });
       for (const server of own) server.thaw();
       // What was written while they hung is there.
       for (const i of ends.keys()) await until(async () => await count(own, `hung ${i}`) === 0);

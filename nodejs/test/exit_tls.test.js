@@ -5,19 +5,19 @@ const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const path = require('node:path');
 const { before, describe, it } = require('node:test');
-const { count, javascript, place, sleep, startServers, until } = require('./support.js');
+const { count, javascript, tempDir, sleep, startServers, until } = require('./support.js');
 
-const certificates = path.join(place, 'certificates');
+const certificates = path.join(tempDir, 'certificates');
 const fileOf = (name) => path.join(certificates, name);
 
 let servers;
-let words;
+let args;
 before(async () => {
   execFileSync(path.join(__dirname, '../../test/live/tls/make_certs.sh'), [certificates]);
   servers = await startServers(3, 'port 0', 'tls-port PORT', 'tls-auth-clients no',
     `tls-cert-file ${fileOf('server.crt')}`, `tls-key-file ${fileOf('server.key')}`,
     `tls-ca-cert-file ${fileOf('ca.crt')}`);
-  words = [fileOf('ca.crt'), ...servers.map(({ port }) => `rediss://localhost:${port}`)];
+  args = [fileOf('ca.crt'), ...servers.map(({ port }) => `rediss://localhost:${port}`)];
 });
 
 // Their statuses.
@@ -39,11 +39,11 @@ for (const worker of [false, true]) {
       it(`by ${end}`, async () => {
         const name = `end ${i} ${worker}`;
         const ended = await javascript(`
-          const [tlsCaFile, ...servers] = words;
+          const [tlsCaFile, ...servers] = args;
           const client = new Redlock(servers, { tlsCaFile, worker: ${worker} });
           const lock = await client.acquire('${name}', { ttl: 60000 });
-          ${end};`, words).end();
-        assert.equal(ended.status, status, ended.complained);
+          ${end};`, args).end();
+        assert.equal(ended.status, status, ended.stderr);
         // Node.js sends one record of TLS in each turn of its loop. So a server that was asked in
         // the last turn may keep its key; the majority had answered before.
         await until(async () => await count(servers, name) <= (worker ? 0 : 1));
@@ -55,7 +55,7 @@ for (const worker of [false, true]) {
 /** A program that holds a lock, and exits after its frozen servers have got several requests. */
 async function exitWhileFrozen(t, name) {
   const program = javascript(`
-    const [tlsCaFile, ...servers] = words;
+    const [tlsCaFile, ...servers] = args;
     const client = new Redlock(servers, { tlsCaFile, worker: true, nodeTimeout: 2000 });
     await client.acquire('${name}', { ttl: 60000 });
     process.once('SIGUSR2', async () => {
@@ -66,12 +66,12 @@ async function exitWhileFrozen(t, name) {
       console.log('exiting');
       process.exit();
     });
-    console.log('held');`, words);
-  await program.says('held');
+    console.log('held');`, args);
+  await program.waitForOutput('held');
   t.after(thaw);
   for (const server of servers) server.freeze();
   program.child.kill('SIGUSR2');
-  await program.says('exiting');
+  await program.waitForOutput('exiting');
   return program;
 }
 

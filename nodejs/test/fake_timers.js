@@ -1,5 +1,5 @@
 'use strict';
-// Clocks and timers that stand still, as frameworks for tests put them in place of the real ones.
+// Frozen clocks and timers, like those that test frameworks substitute for the real ones.
 
 const fs = require('node:fs');
 const { builtinModules } = require('node:module');
@@ -9,19 +9,19 @@ const vm = require('node:vm');
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 const CLEAR = ['clearTimeout', 'clearInterval', 'clearImmediate'];
 
-/** What Sinon replaces. In the `process` that Jest gives to a package, nextTick() is, too. */
+/** Replaces the same functions as Sinon. With @nextTick it also stops microtasks, as Jest does. */
 function fake(scope, { nextTick }) {
-  const mine = new Set();
-  const never = () => {
+  const fakeTimers = new Set();
+  const createTimer = () => {
     const timer = { hasRef: () => true };
     for (const name of ['ref', 'unref', 'refresh']) timer[name] = () => timer;
-    mine.add(timer);
+    fakeTimers.add(timer);
     return timer;
   };
-  for (const name of TIMERS) scope[name] = never;
+  for (const name of TIMERS) scope[name] = createTimer;
   for (const name of CLEAR) {
     scope[name] = (timer) => {
-      if (timer !== undefined && !mine.has(timer)) console.log(`${name}() of a real timer`);
+      if (timer !== undefined && !fakeTimers.has(timer)) console.log(`${name}() of a real timer`);
     };
   }
   const { Date: RealDate } = scope;
@@ -38,8 +38,8 @@ function fake(scope, { nextTick }) {
 }
 
 /**
- * A context with globals of its own, and a function that loads modules into it: Jest has one for
- * each file of tests.
+ * Returns the global object of a new VM context, and a function that loads modules into it. Jest
+ * creates such a context for each test file.
  */
 function context() {
   const sandbox = vm.createContext();

@@ -6,10 +6,10 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { execFileSync } = require('node:child_process');
 const { before, describe, it } = require('node:test');
-const { clientOf, javascript, place, serversOf, startServers, until, urlsOf } =
+const { clientOf, javascript, tempDir, serversOf, startServers, until, urlsOf } =
   require('./support.js');
 
-const certificates = path.join(place, 'certificates');
+const certificates = path.join(tempDir, 'certificates');
 const fileOf = (name) => path.join(certificates, name);
 const tlsCaFile = fileOf('ca.crt');
 
@@ -29,7 +29,7 @@ it('a fault in the library ends its client, and nothing else', async () => {
   const servers = await startServers(3);
   const program = javascript(`
     const net = require('node:net');
-    const client = new Redlock(words);
+    const client = new Redlock(args);
     const lock = await client.acquire('a', { renew: true });
     const told = new Promise((resolve) => { lock.signal.addEventListener('abort', resolve); });
     const { connect } = net;
@@ -39,12 +39,12 @@ it('a fault in the library ends its client, and nothing else', async () => {
     net.connect = connect;
     console.log(lock.signal.reason.code, lock.held);
     console.log(await client.acquire('b').catch(({ code }) => code));
-    await (await new Redlock(words).acquire('b')).release();`, urlsOf(servers));
-  await program.says('ready');
+    await (await new Redlock(args).acquire('b')).release();`, urlsOf(servers));
+  await program.waitForOutput('ready');
   await servers[0].ask('CLIENT', 'KILL', 'TYPE', 'normal').catch(() => {});
-  const { status, said, complained } = await program.end();
-  assert.equal(complained, '');
-  assert.deepEqual([status, said.split('\n')], [0, ['ready', 'EFAULT false', 'ECLOSED']]);
+  const { status, stdout, stderr } = await program.end();
+  assert.equal(stderr, '');
+  assert.deepEqual([status, stdout.split('\n')], [0, ['ready', 'EFAULT false', 'ECLOSED']]);
 });
 
 describe('with TLS', { timeout: 90000 }, () => {
@@ -67,7 +67,7 @@ describe('with TLS', { timeout: 90000 }, () => {
 
   it('a certificate that is being written does no harm', async (t) => {
     const [servers, urls] = await secure(t);
-    const tlsCertFile = path.join(place, 'renewed.crt');
+    const tlsCertFile = path.join(tempDir, 'renewed.crt');
     const whole = fs.readFileSync(fileOf('client.crt'));
     fs.writeFileSync(tlsCertFile, whole);
     let ups = 0;

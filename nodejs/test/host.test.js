@@ -9,15 +9,15 @@ let urls;
 before(async () => { urls = urlsOf(await startServers(1)); });
 
 async function outputOf(text) {
-  const { status, said, complained } = await javascript(text, urls).end();
-  assert.deepEqual([status, complained], [0, '']);
-  return said;
+  const { status, stdout, stderr } = await javascript(text, urls).end();
+  assert.deepEqual([status, stderr], [0, '']);
+  return stdout;
 }
 
 for (const worker of [false, true]) {
   it(`a stack overflow of the program leaves the client whole (worker: ${worker})`, async () => {
-    const { status, said, complained } = await javascript(`
-      const client = new Redlock(words, { worker: ${worker}, nodeTimeout: 10000 });
+    const { status, stdout, stderr } = await javascript(`
+      const client = new Redlock(args, { worker: ${worker}, nodeTimeout: 10000 });
       const kept = await client.acquire('kept', { ttl: 60000 });
       // Act at each depth, from the end of the stack upwards, until there was room for it.
       async function atTheEnd(act) {
@@ -42,7 +42,7 @@ for (const worker of [false, true]) {
       await client.drain();
       await client.close();`, urls).end();
     // Node.js itself complains of promises that are rejected at the very end of the stack.
-    assert.deepEqual([status, said], [0, 'true true'], complained.slice(-2000));
+    assert.deepEqual([status, stdout], [0, 'true true'], stderr.slice(-2000));
   });
 
   it(`a closed client leaves nothing behind (worker: ${worker})`, async () => {
@@ -61,7 +61,7 @@ for (const worker of [false, true]) {
       });
       const count = () => readdirSync('/proc/self/fd').length + readdirSync('/proc/self/task').length;
       async function use() {
-        const client = new Redlock(words, { worker: ${worker} });
+        const client = new Redlock(args, { worker: ${worker} });
         await client.acquire('left', { renew: true });
         await client.close();
       }
@@ -92,7 +92,7 @@ it('reports a fault that happens in a call of the program, and closes', async ()
         return { exports: { ...exports, start } };
       },
     });
-    const client = new Redlock(words);
+    const client = new Redlock(args);
     const lock = await client.acquire('fault');
     isBroken = true;
     const failed = client.acquire('next').catch(({ code }) => code);

@@ -14,14 +14,14 @@ before(async () => {
 
 // No test waits for the end of such a lease.
 const LONG = '{ ttl: 60000 }';
-const run = (text, ...words) =>
-  javascript(`const client = new Redlock(); ${text}`, words, environment);
+const run = (text, ...args) =>
+  javascript(`const client = new Redlock(); ${text}`, args, environment);
 
 /** The program ends with 0, and prints only its own output. */
-async function play(text, ...words) {
-  const { status, said, complained } = await run(text, ...words).end();
-  assert.deepEqual([status, complained], [0, ''], text);
-  return said;
+async function play(text, ...args) {
+  const { status, stdout, stderr } = await run(text, ...args).end();
+  assert.deepEqual([status, stderr], [0, ''], text);
+  return stdout;
 }
 
 describe('a program ends by itself', { concurrency: true }, () => {
@@ -57,11 +57,11 @@ describe('a program goes on', { concurrency: true }, () => {
     const program = run(`const lock = await client.acquire('held', { ttl: 2000, renew: true });
       console.log('held');
       process.on('SIGUSR2', () => lock.release());`);
-    await program.says('held');
+    await program.waitForOutput('held');
     await sleep(4000); // Two leases later.
     await until(async () => await count(servers, 'held') === 3);
     program.child.kill('SIGUSR2');
-    assert.deepEqual(await program.end(), { status: 0, said: 'held', complained: '' });
+    assert.deepEqual(await program.end(), { status: 0, stdout: 'held', stderr: '' });
   });
 
   it('until the end of a lease that it does not renew', async () => {
@@ -75,11 +75,11 @@ describe('a program goes on', { concurrency: true }, () => {
       await client.acquire('wait', { onWaiting });
       console.log('has it');
       process.exit();`);
-    await program.says('waits');
+    await program.waitForOutput('waits');
     await lock.release();
-    await program.says('has it');
-    const { status, said } = await program.end();
-    assert.deepEqual([status, said.split('\n').at(-1)], [0, 'has it']);
+    await program.waitForOutput('has it');
+    const { status, stdout } = await program.end();
+    assert.deepEqual([status, stdout.split('\n').at(-1)], [0, 'has it']);
   });
 
   it('until close() has released its locks', async () => {

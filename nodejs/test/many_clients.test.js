@@ -13,47 +13,47 @@ before(async () => {
 });
 
 async function play(text) {
-  const { status, said, complained } = await javascript(text, [], environment).end();
-  assert.deepEqual([status, complained], [0, '']);
-  return said;
+  const { status, stdout, stderr } = await javascript(text, [], environment).end();
+  assert.deepEqual([status, stderr], [0, '']);
+  return stdout;
 }
 
 describe('a program prints its own words alone', { concurrency: true }, () => {
   it('with 30 clients', async () => {
-    const said = await play(`
+    const stdout = await play(`
       const clients = Array.from({ length: 30 }, () => new Redlock());
       const locks = await Promise.all(clients.map((client, i) => client.acquire('clients ' + i)));
       console.log(locks.every(({ held }) => held));
       await Promise.all(clients.map((client) => client.close()));`);
-    assert.equal(said, 'true');
+    assert.equal(stdout, 'true');
   });
 
   it('with 12 clients in threads', async () => {
-    const said = await play(`
+    const stdout = await play(`
       const clients = Array.from({ length: 12 }, () => new Redlock({ worker: true }));
       await Promise.all(clients.map((client) => client.using('threads', () => {})));
       console.log(clients.length);`);
-    assert.equal(said, '12');
+    assert.equal(stdout, '12');
   });
 
   it('with one signal for many waits, and takes its listeners away', async () => {
-    const said = await play(`
+    const stdout = await play(`
       const { getEventListeners } = require('node:events');
       const client = new Redlock(), { signal } = new AbortController();
       await Promise.all(Array.from({ length: 30 },
         (_, i) => client.using('signals ' + i, { signal }, () => {})));
       console.log(getEventListeners(signal, 'abort').length);`);
-    assert.equal(said, '0');
+    assert.equal(stdout, '0');
   });
 
   it('with the signal of a lock that has many listeners', async () => {
-    const said = await play(`
+    const stdout = await play(`
       await new Redlock().using('listeners', async (signal) => {
         const { setTimeout } = require('node:timers/promises');
         await Promise.all(Array.from({ length: 30 }, () => setTimeout(50, undefined, { signal })));
       });
       console.log('done');`);
-    assert.equal(said, 'done');
+    assert.equal(stdout, 'done');
   });
 });
 

@@ -13,8 +13,8 @@ before(async () => { servers = await startServers(1); });
 const cycles = `
   require('node:v8').setFlagsFromString('--expose-gc');
   const collect = require('node:vm').runInNewContext('gc');
-  const client = new Redlock(words);
-  const other = new Redlock(words);
+  const client = new Redlock(args);
+  const other = new Redlock(args);
   const taken = await other.acquire('taken', { ttl: 60000, renew: true });
   let last = 0;
 
@@ -40,9 +40,9 @@ const cycles = `
   await taken.release();`;
 
 it('needs no more memory after 100,000 locks than after 20,000', async () => {
-  const { status, said, complained } = await javascript(cycles, urlsOf(servers)).end();
-  assert.deepEqual([status, complained], [0, '']);
-  const [[heap, all], [heapLater, allLater]] = said.split('\n').map((line) => line.split(' '));
+  const { status, stdout, stderr } = await javascript(cycles, urlsOf(servers)).end();
+  assert.deepEqual([status, stderr], [0, '']);
+  const [[heap, all], [heapLater, allLater]] = stdout.split('\n').map((line) => line.split(' '));
   // 50 and 200 bytes for each lock: less than any object of a lock takes.
   assert.ok(heapLater - heap < 4 * MIB, `heap: from ${heap} to ${heapLater}`);
   assert.ok(allLater - all < 16 * MIB, `all memory: from ${all} to ${allLater}`);

@@ -102,8 +102,8 @@ for (const worker of [false, true]) {
     it('leaves the keys when the process exits', async (t) => {
       const name = `exit ${where}`;
       const { token } = await clientOf(t, servers).acquire(name, { ttl: 60000 });
-      const { said } = await javascript(`
-        const [name, token, ...urls] = words;
+      const { stdout } = await javascript(`
+        const [name, token, ...urls] = args;
         const client = new Redlock(urls, { worker: ${worker}, trace: (line) => {
           if (!line.includes('held for')) return;
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
@@ -112,7 +112,7 @@ for (const worker of [false, true]) {
         } });
         await client.adopt(name, { token });
         console.log('adopted');`, [name, token, ...urlsOf(servers)]).end();
-      assert.deepEqual([said, await isTaken(name)], ['decided', true]);
+      assert.deepEqual([stdout, await isTaken(name)], ['decided', true]);
     });
   });
 

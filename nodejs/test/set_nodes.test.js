@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
-const { clientOf, place, serversOf, together, until } = require('./support.js');
+const { clientOf, tempDir, serversOf, together, until } = require('./support.js');
 
 describe('setNodes()', together, () => {
   for (const worker of [false, true]) {
@@ -23,8 +23,8 @@ describe('setNodes()', together, () => {
   }
 
   it('has the caller in the stack of a refusal', async (t) => {
-    const client = clientOf(t, [`unix://${place}/nobody`]);
-    await assert.rejects(client.setNodes(`unix://${place}/other`),
+    const client = clientOf(t, [`unix://${tempDir}/nobody`]);
+    await assert.rejects(client.setNodes(`unix://${tempDir}/other`),
       { code: 'EINVAL', stack: /set_nodes\.test\.js/ });
   });
 
@@ -37,7 +37,7 @@ describe('setNodes()', together, () => {
   });
 
   it('refuses options that make no sense', async (t) => {
-    const nobody = `unix://${place}/nobody`;
+    const nobody = `unix://${tempDir}/nobody`;
     const client = clientOf(t, [nobody]);
     for (const options of [{ timeout: '5s' }, { timeout: -1 }, { signal: 1 }, { wait: 5 }])
       await assert.rejects(client.setNodes(nobody, options), (error) =>

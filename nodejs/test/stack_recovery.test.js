@@ -10,7 +10,7 @@ before(async () => { servers = await startServers(1); });
 
 const program = (worker) => `
   const assert = require('node:assert/strict');
-  const client = new Redlock(words, { worker: ${worker}, nodeTimeout: 20000 });
+  const client = new Redlock(args, { worker: ${worker}, nodeTimeout: 20000 });
   const options = { ttl: 60000 };
   const leader = await client.acquire('leader ${worker}', options);
 
@@ -39,7 +39,7 @@ const program = (worker) => `
 
 for (const worker of [false, true]) {
   it(`keeps its locks, and leaves nothing half begun (worker: ${worker})`, async () => {
-    const { status, said, complained } = await javascript(program(worker), urlsOf(servers)).end();
-    assert.deepEqual([status, said], [0, 'done'], complained.slice(-2000));
+    const { status, stdout, stderr } = await javascript(program(worker), urlsOf(servers)).end();
+    assert.deepEqual([status, stdout], [0, 'done'], stderr.slice(-2000));
   });
 }

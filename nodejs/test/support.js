@@ -1,51 +1,52 @@
 'use strict';
-// What the tests share: the package, servers that a test can hurt, and other programs.
+// Helpers for the tests: the package, servers that a test can freeze or kill, and child processes.
 //
 //   REDLOCK_PACKAGE  folder of the package; default: build/nodejs
-//   TEST_PORT        the servers of a file listen here, and on the next free ports
 //   TEST_WORKER      if it is set, clients run in worker threads
 
 const assert = require('node:assert/strict');
+const dgram = require('node:dgram');
 const fs = require('node:fs');
 const net = require('node:net');
 const os = require('node:os');
 const path = require('node:path');
 const { spawn } = require('node:child_process');
+const { randomInt } = require('node:crypto');
 const { once } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
 
-// The settings of this machine are not for tests.
+// Tests must not use this machine's settings or servers.
 process.env.REDLOCK_CONFIG = '/dev/null';
 delete process.env.REDLOCK_NODES;
 
 const root = path.resolve(__dirname, '../..');
 const folder = path.resolve(process.env.REDLOCK_PACKAGE ?? path.join(root, 'build/nodejs'));
 const { Redlock } = require(folder);
-const place = fs.mkdtempSync(path.join(os.tmpdir(), 'rl-node-'));
+const tempDir = fs.mkdtempSync(path.join(os.tmpdir(), 'rl-node-'));
 
 const children = new Set();
 process.on('exit', () => {
   for (const child of children) child.kill('SIGKILL');
-  fs.rmSync(place, { recursive: true, force: true });
+  fs.rmSync(tempDir, { recursive: true, force: true });
 });
 for (const [signal, number] of [['SIGINT', 2], ['SIGTERM', 15]])
   process.once(signal, () => process.exit(128 + number));
 
-/** Wait for it; fail if it does not come. */
+/** Wait until the condition is truthy, and return its value. Fails after @limit milliseconds. */
 async function until(condition, limit = 30000) {
   const end = Date.now() + limit;
   for (;;) {
     const answer = await condition();
     if (answer) return answer;
-    assert.ok(Date.now() < end, `this did not come in time: ${condition}`);
+    assert.ok(Date.now() < end, `timed out waiting for ${condition}`);
     await sleep(10);
   }
 }
 
-/** Keep the event loop from turning, without using a processor. */
+/** Block the event loop without using the CPU. */
 const block = (ms) => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms); };
 
-/** A process that ends with this one, even if that is killed. */
+/** Start a child process that cannot outlive this process, even after a SIGKILL. */
 function start(command, stdio, environment = {}) {
   const env = { ...process.env, ...environment };
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio, env });
@@ -57,8 +58,8 @@ function start(command, stdio, environment = {}) {
 // ---- Servers ----
 
 /**
- * Reads one answer of a server from @text, at @at. Returns it and where the next one begins; or
- * nothing, if it is not whole.
+ * Parses one RESP reply at offset @at of @text. Returns the reply and the offset of the next one,
+ * or undefined if the reply is incomplete.
  */
 function parse(text, at = 0) {
   const end = text.indexOf('\r\n', at);
@@ -83,29 +84,36 @@ function parse(text, at = 0) {
   return [list, here];
 }
 
-let port = Number(process.env.TEST_PORT ?? 24700 + (process.pid % 50) * 10);
+/**
+ * Picks a port below those that the kernel gives to outgoing connections. The port stays bound for
+ * UDP, as in test/support/free_ports.py, so that no other test takes it while its server is down.
+ */
+const reservePort = () => until(async () => {
+  const port = randomInt(25000, 31000);
+  const socket = dgram.createSocket('udp4').unref();
+  try {
+    await once(socket.bind(port, '127.0.0.1'), 'listening');
+    return port;
+  } catch {
+    socket.close();
+    return undefined;
+  }
+});
+
 let servers = 0;
 
-/** Data in memory alone. It votes at once, as if it had been there for longer than any lease. */
+/** An in-memory server. It votes at once, as if it had been running for longer than any lease. */
 class Server {
-  /**
-   * @param lines of its configuration, with PORT for its port. The tests have a user of their own
-   * there.
-   */
+  /** @param lines extra configuration, in which PORT stands for the server's port. */
   static async start(...lines) {
-    const server = await Server.startUnused(...lines);
-    await server.vote();
-    return server;
-  }
-
-  /** As start(), but the server is subject to the restart guard. */
-  static async startUnused(...lines) {
     const server = new Server();
-    server.path = path.join(place, `server-${++servers}`);
+    server.path = path.join(tempDir, `server-${++servers}`);
     server.lines = lines;
-    do {
-      server.port = port++;
-    } while (!await server.run());
+    await until(async () => {
+      server.port = await reservePort();
+      return server.run();
+    });
+    await server.voteAtOnce();
     return server;
   }
 
@@ -115,24 +123,25 @@ class Server {
   /** Returns false if another program has the port. */
   async run() {
     const configuration = [
-      `port ${this.port}`, 'bind 127.0.0.1', `unixsocket ${this.path}`, 'save ""', `dir ${place}`,
+      `port ${this.port}`, 'bind 127.0.0.1', `unixsocket ${this.path}`, 'save ""', `dir ${tempDir}`,
       'user keeper on nopass ~* &* +@all',
       ...this.lines.map((line) => line.replace('PORT', this.port)),
     ];
     this.process = start(['redis-server', '-'], ['pipe', 'ignore', 'ignore']);
     this.process.stdin.end(configuration.join('\n'));
     this.process.unref();
-    await until(async () => this.isGone || await this.ask('PING').catch(() => false));
-    return !this.isGone;
+    await until(async () => this.hasExited || await this.ask('PING').catch(() => false));
+    return !this.hasExited;
   }
 
-  get isGone() { return this.process.exitCode !== null || this.process.signalCode !== null; }
+  get hasExited() { return this.process.exitCode !== null || this.process.signalCode !== null; }
 
-  async ask(...words) {
+  /** Logs in as a separate user, so it works whatever passwords a test sets. */
+  async ask(...args) {
     const socket = net.connect(this.path);
     try {
-      for (const command of [['AUTH', 'keeper', 'any'], words]) {
-        const encoded = command.map((word) => `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`);
+      for (const command of [['AUTH', 'keeper', 'any'], args]) {
+        const encoded = command.map((arg) => `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`);
         socket.write(`*${command.length}\r\n${encoded.join('')}`);
       }
       let text = '';
@@ -149,36 +158,35 @@ class Server {
     }
   }
 
-  async vote(format = '%s') {
+  async voteAtOnce() {
     const [, run] = /run_id:(\w+)/.exec(await this.ask('INFO', 'server'));
-    await this.ask(
-      'SET', format.replace('%s', 'redlock:incarnation').replace('%%', '%'), `${run}:1:0`);
+    await this.ask('SET', 'redlock:incarnation', `${run}:1:0`);
   }
 
   freeze() { this.process.kill('SIGSTOP'); }
   thaw() { this.process.kill('SIGCONT'); }
 
   async kill() {
-    if (this.isGone) return;
+    if (this.hasExited) return;
     this.process.ref();
     const ended = once(this.process, 'exit');
     this.process.kill('SIGKILL');
     await ended;
   }
 
-  /** The server has lost its data, and does not vote at first. */
+  /** The server comes back without its data, so it is subject to the restart guard. */
   async restart() {
     await this.kill();
     await until(() => this.run());
   }
 }
 
-/** For describe(): its tests run at the same time, and one that hangs is told. */
+/** Options for describe() that run its tests concurrently, and fail a test that hangs. */
 const together = { concurrency: true, timeout: 90000 };
 
-const clients = new WeakMap(); // Of a test.
+const clients = new WeakMap(); // Maps each test to its clients.
 
-/** A client for one test. */
+/** Create a client that is closed after the test. */
 function clientOf(t, servers, options) {
   const worker = process.env.TEST_WORKER !== undefined;
   const client =
@@ -191,9 +199,9 @@ function clientOf(t, servers, options) {
 const startServers = (count, ...lines) =>
   Promise.all(Array.from({ length: count }, () => Server.start(...lines)));
 const urlsOf = (list) => list.map((server) => server.url);
-/** Servers for one test. When they end, no client asks for them any more. */
-async function serversOf(t, many, ...lines) {
-  const list = await startServers(many, ...lines);
+/** Start servers that are killed after the test, once the test's clients are closed. */
+async function serversOf(t, count, ...lines) {
+  const list = await startServers(count, ...lines);
   t.after(async () => {
     for (const server of list) server.thaw();
     await Promise.all((clients.get(t) ?? []).map((client) => client.close()));
@@ -202,7 +210,7 @@ async function serversOf(t, many, ...lines) {
   return list;
 }
 
-/** How many of them have this key? */
+/** Count the servers that have this key. */
 const count = async (list, key) =>
   (await Promise.all(list.map((server) => server.ask('EXISTS', key)))).reduce((a, b) => a + b);
 
@@ -210,43 +218,43 @@ const count = async (list, key) =>
 const released = (list, key) => until(async () =>
   !(await Promise.all(list.map((server) => server.ask('EXPIRE', key, 60)))).includes(1));
 
-/** Wait until so many clients are in the queue for this lock, at a majority of the servers. */
-const queued = (list, name, many) => until(async () => {
+/** Wait until @waiters clients are queued for this lock on a majority of the servers. */
+const queued = (list, name, waiters) => until(async () => {
   const lengths = await Promise.all(list.map((server) => server.ask('ZCARD', `${name}:line`)));
-  return lengths.filter((length) => length >= many).length > list.length / 2;
+  return lengths.filter((length) => length >= waiters).length > list.length / 2;
 });
 
 // ---- Programs ----
 
-/** Another program: what it has written, and its end. */
+/** A child process whose output is collected. */
 class Program {
-  said = '';
-  complained = '';
+  stdout = '';
+  stderr = '';
 
   constructor(command, environment) {
     this.child = start(command, ['pipe', 'pipe', 'pipe'], environment);
-    this.child.stdout.on('data', (chunk) => { this.said += chunk; });
-    this.child.stderr.on('data', (chunk) => { this.complained += chunk; });
+    this.child.stdout.on('data', (chunk) => { this.stdout += chunk; });
+    this.child.stderr.on('data', (chunk) => { this.stderr += chunk; });
     this.ended = once(this.child, 'close').then(([status, signal]) => signal ?? status);
   }
 
-  async says(words) {
-    await until(() => this.said.includes(words) || this.child.exitCode !== null);
+  async waitForOutput(text) {
+    await until(() => this.stdout.includes(text) || this.child.exitCode !== null);
   }
   async end() {
-    return { status: await this.ended, said: this.said.trim(), complained: this.complained };
+    return { status: await this.ended, stdout: this.stdout.trim(), stderr: this.stderr };
   }
 }
 
-/** A program in JavaScript that has the package, its @words, and await. */
-function javascript(text, words = [], environment = {}) {
-  const whole = `const { Redlock, RedlockError } = require(${JSON.stringify(folder)});
-    const words = process.argv.slice(1);
+/** Start a JavaScript program, which can use Redlock, RedlockError, `args` and await. */
+function javascript(text, args = [], environment = {}) {
+  const source = `const { Redlock, RedlockError } = require(${JSON.stringify(folder)});
+    const args = process.argv.slice(1);
     (async () => { ${text} })();`;
-  return new Program([process.execPath, '-e', whole, '--', ...words], environment);
+  return new Program([process.execPath, '-e', source, '--', ...args], environment);
 }
 
 module.exports = {
   ...require(folder), Server, startServers, serversOf, urlsOf, clientOf, count, queued, until,
-  released, block, sleep, together, javascript, place, folder,
+  released, block, sleep, together, javascript, tempDir, folder,
 };

@@ -21,28 +21,28 @@ const suspends = `
     Date.now = () => now() + asleep;
     for (const file of Object.keys(require.cache)) delete require.cache[file];`;
 
-const play = async (text, ...words) => {
-  const { status, said, complained } =
-    await javascript(text, [urlsOf(servers).join(), folder, ...words]).end();
-  assert.deepEqual([status, complained], [0, '']);
-  return said.split('\n');
+const play = async (text, ...args) => {
+  const { status, stdout, stderr } =
+    await javascript(text, [urlsOf(servers).join(), folder, ...args]).end();
+  assert.deepEqual([status, stderr], [0, '']);
+  return stdout.split('\n');
 };
 
 it('a machine that was suspended ends the leases of before, and has new ones', async () => {
-  const said = await play(`
+  const lines = await play(`
     ${suspends}
-    const { Redlock: Here } = require(words[1]);
+    const { Redlock: Here } = require(args[1]);
     const say = (lock) => console.log(lock.held, lock.signal.aborted);
 
-    const before = new Here(words[0], { worker: true });
-    const old = [await new Here(words[0]).acquire('a'), await before.acquire('b')];
+    const before = new Here(args[0], { worker: true });
+    const old = [await new Here(args[0]).acquire('a'), await before.acquire('b')];
     old.forEach(say);
     asleep = 3600000;
     old.forEach(say);
-    const after = [new Here(words[0]), new Here(words[0], { worker: true })];
+    const after = [new Here(args[0]), new Here(args[0], { worker: true })];
     for (const [i, client] of after.entries()) say(await client.acquire('new ' + i));
     process.exit();`);
-  assert.deepEqual(said, [
+  assert.deepEqual(lines, [
     'true false', 'true false', 'false true', 'false true', 'true false', 'true false',
   ]);
 });
@@ -50,7 +50,7 @@ it('a machine that was suspended ends the leases of before, and has new ones', a
 it('a program is notified of the end of its lease soon after its machine was suspended', async () => {
   const [code, ms] = (await play(`
     ${suspends}
-    const client = new (require(words[1]).Redlock)(words[0]);
+    const client = new (require(args[1]).Redlock)(args[0]);
     const lock = await client.acquire('d', { ttl: 60000, renew: true });
     await new Promise((resolve) => { setTimeout(resolve, 500); });
     asleep = 3600000;
@@ -65,10 +65,10 @@ it('a program is notified of the end of its lease soon after its machine was sus
 
 it('a lease is no longer for a program whose clocks are replaced', async () => {
   const [validity] = await play(`
-    const fakes = require(words[2]);
+    const fakes = require(args[2]);
     const { scope, load } = fakes.context();
     fakes.fake(scope, { nextTick: true });
-    const client = new (load(words[1] + '/index.js').Redlock)(words[0], { worker: true });
+    const client = new (load(args[1] + '/index.js').Redlock)(args[0], { worker: true });
     const lock = await client.acquire('c', { ttl: 5000 });
     console.log(lock.validity);
     await lock.release();

@@ -10,10 +10,10 @@ const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
 const { before, describe, it } = require('node:test');
 const { Tls } = require('../tls.js');
-const { clientOf, javascript, place, serversOf, together, until, urlsOf } =
+const { clientOf, javascript, tempDir, serversOf, together, until, urlsOf } =
   require('./support.js');
 
-const certificates = path.join(place, 'certificates');
+const certificates = path.join(tempDir, 'certificates');
 const fileOf = (name) => path.join(certificates, name);
 const textOf = (name) => fs.readFileSync(fileOf(name), 'utf8');
 const tlsCaFile = fileOf('ca.crt');
@@ -38,7 +38,7 @@ async function works(t, urls, options) {
 }
 
 /** Does it say why for each server? */
-async function refused(t, urls, options, words) {
+async function refused(t, urls, options, pattern) {
   const client = clientOf(t, urls, options);
   const error = await until(async () => {
     const why = await client.acquire('tls', { wait: 0 }).catch((reason) => reason);
@@ -46,8 +46,8 @@ async function refused(t, urls, options, words) {
   });
   assert.equal(error.code, 'ENOQUORUM');
   for (const server of error.servers) {
-    assert.match(server.error, words);
-    assert.doesNotMatch(server.error, /SSL routines/); // These are words of OpenSSL for itself.
+    assert.match(server.error, pattern);
+    assert.doesNotMatch(server.error, /SSL routines/); // That is OpenSSL's internal wording.
   }
   return error;
 }
@@ -58,7 +58,7 @@ async function refused(t, urls, options, words) {
  * @param options as JavaScript.
  */
 async function outputOf(servers, options, environment) {
-  const { status, said, complained } = await javascript(`
+  const { status, stdout, stderr } = await javascript(`
     process.on('warning', ({ name, message }) => console.log(name + ':', message));
     try {
       const client = new Redlock(${JSON.stringify(servers)}, ${options});
@@ -68,8 +68,8 @@ async function outputOf(servers, options, environment) {
     } catch (error) {
       console.log(error.code + ':', error.message);
     }`, [], environment).end();
-  assert.equal(status, 0, complained);
-  return said;
+  assert.equal(status, 0, stderr);
+  return stdout;
 }
 
 describe('certificates in memory', together, () => {
@@ -123,22 +123,22 @@ it("the hosts in a group's URL do not overrule servername or checkServerIdentity
 
 it('all connections share one context while the files are unchanged', async (t) => {
   const { urls } = await start(t, 'server');
-  const { said, complained } = await javascript(`
+  const { stdout, stderr } = await javascript(`
     const tls = require('node:tls'), create = tls.createSecureContext;
     tls.createSecureContext = (options) => console.log('parsed') ?? create(options);
-    const client = new Redlock(words.slice(1), { tlsCaFile: words[0] });
+    const client = new Redlock(args.slice(1), { tlsCaFile: args[0] });
     process.chdir('/dev');
     await client.acquire('parsed once');
     await client.close();`, [path.relative('.', tlsCaFile), ...urls('localhost')]).end();
-  assert.equal(said, 'parsed');
-  assert.doesNotMatch(complained, /TLS/);
+  assert.equal(stdout, 'parsed');
+  assert.doesNotMatch(stderr, /TLS/);
 });
 
 for (const worker of [false, true]) {
   describe(`the option tls, with worker: ${worker}`, together, () => {
     const CLEAR = { code: 'EINVAL', message: /^option tls: no server has a rediss:.* clear text/ };
     const write = (name, ...lines) => {
-      const file = path.join(place, `${name}-${worker}`);
+      const file = path.join(tempDir, `${name}-${worker}`);
       fs.writeFileSync(file, lines.join('\n'));
       return file;
     };
@@ -249,7 +249,7 @@ for (const worker of [false, true]) {
 // Node.js for Windows is simulated: its platform, its paths, and a file system with these names.
 describe('paths of Windows', together, () => {
   const WINDOWS = `const fs = require('node:fs'), path = require('node:path');
-    const [files, options] = words.map((word) => JSON.parse(word));
+    const [files, options] = args.map((arg) => JSON.parse(arg));
     try {
       new Redlock([]); // Loads the package while paths are still those of Linux.
     } catch {}
@@ -274,12 +274,12 @@ describe('paths of Windows', together, () => {
   async function play(texts, environment, options = {}) {
     const files = {};
     for (const [name, text] of Object.entries(texts)) {
-      files[name] = path.join(place, `windows-${++made}`);
+      files[name] = path.join(tempDir, `windows-${++made}`);
       fs.writeFileSync(files[name], text);
     }
-    const words = [files, options].map((value) => JSON.stringify(value));
-    const { said, complained } = await javascript(WINDOWS, words, environment).end();
-    return said + complained;
+    const args = [files, options].map((value) => JSON.stringify(value));
+    const { stdout, stderr } = await javascript(WINDOWS, args, environment).end();
+    return stdout + stderr;
   }
 
   it('may have a drive letter, or name a share', async (t) => {

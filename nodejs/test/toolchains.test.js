@@ -8,7 +8,7 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { execFile } = require('node:child_process');
 const { before, describe, it } = require('node:test');
-const { folder, place, startServers, urlsOf } = require('./support.js');
+const { folder, tempDir, startServers, urlsOf } = require('./support.js');
 
 let servers = process.env.TEST_SERVERS;
 before(async () => { servers ??= urlsOf(await startServers(1)).join(); });
@@ -20,7 +20,7 @@ const needs = (tool) =>
 
 /** A folder with these files, in which the package is installed. */
 function project(files) {
-  const cwd = fs.mkdtempSync(path.join(place, 'project-'));
+  const cwd = fs.mkdtempSync(path.join(tempDir, 'project-'));
   const filter = (file) => !file.endsWith('.wasm'); // The build has it there, the package does not.
   fs.cpSync(folder, path.join(cwd, 'node_modules/libredlock'), { recursive: true, filter });
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(cwd, name), text);
@@ -28,11 +28,11 @@ function project(files) {
 }
 
 /** Returns all that it has written. It has to succeed. */
-const run = (cwd, [command, ...words]) => new Promise((resolve, reject) => {
+const run = (cwd, [command, ...args]) => new Promise((resolve, reject) => {
   const env = { ...process.env, REDLOCK_NODES: servers, NO_COLOR: '1' };
-  execFile(command, words, { cwd, env }, (error, said, complained) => {
-    if (error) reject(new Error(`${error.message}\n${said}`));
-    else resolve(said + complained);
+  execFile(command, args, { cwd, env }, (error, stdout, stderr) => {
+    if (error) reject(new Error(`${error.message}\n${stdout}`));
+    else resolve(stdout + stderr);
   });
 });
 
@@ -105,7 +105,7 @@ it('Jest runs the package, also in jsdom, and finds no open handle', needs('jest
     'node.test.js': test('node'),
     'jsdom.test.js': test('jsdom'),
   });
-  const said = await run(cwd, ['jest', '--detectOpenHandles']);
-  assert.match(said, /4 passed/);
-  assert.doesNotMatch(said, /open handle/);
+  const output = await run(cwd, ['jest', '--detectOpenHandles']);
+  assert.match(output, /4 passed/);
+  assert.doesNotMatch(output, /open handle/);
 });

@@ -56,14 +56,14 @@ for (const worker of [false, true]) {
     for (const end of ['process.exit(1)', 'throw new Error("its own")']) {
       it(`a child process that has the signal is stopped by ${end}`, async () => {
         const name = `${end} ${worker}`;
-        const { status, said } = await javascript(`
-          await new Redlock(words[0], { worker: ${worker} }).using(words[1], (signal) => new Promise(() => {
+        const { status, stdout } = await javascript(`
+          await new Redlock(args[0], { worker: ${worker} }).using(args[1], (signal) => new Promise(() => {
             const job = 'setTimeout(console.log, 20000, "still running")';
             require('node:child_process').spawn(process.execPath, ['-e', job], { signal, stdio: 'inherit' })
               .on('error', () => {});
             setImmediate(() => { ${end}; });
           }));`, [urlsOf(servers).join(), name]).end();
-        assert.deepEqual([status, said], [1, '']);
+        assert.deepEqual([status, stdout], [1, '']);
         await released(servers, name);
       });
     }

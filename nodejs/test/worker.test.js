@@ -6,7 +6,8 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { before, describe, it } = require('node:test');
 const {
-  clientOf, count, javascript, place, Redlock, RedlockError, released, startServers, until, urlsOf,
+  clientOf, count, javascript, Redlock, RedlockError, released, startServers, tempDir, until,
+  urlsOf,
 } = require('./support.js');
 
 let servers;
@@ -119,7 +120,7 @@ describe('a program with a client in a thread', { concurrency: true }, () => {
 
   it('ends by itself if nothing is held', async () => {
     for (const text of ['', 'await client.using("idle", () => {});', 'await client.close();'])
-      assert.deepEqual(await run(text).end(), { status: 0, said: '', complained: '' }, text);
+      assert.deepEqual(await run(text).end(), { status: 0, stdout: '', stderr: '' }, text);
   });
 
   const ends = {
@@ -132,17 +133,17 @@ describe('a program with a client in a thread', { concurrency: true }, () => {
   for (const [i, [end, status]] of Object.entries(ends).entries()) {
     it(`releases its locks by ${end}`, async () => {
       const ended = await run(`${acquire(`end ${i}`)} ${end};`).end();
-      assert.equal(ended.status, status, ended.complained);
+      assert.equal(ended.status, status, ended.stderr);
       await until(async () => await count(servers, `end ${i}`) === 0);
     });
   }
 
   it('runs nothing of the program in its thread', async () => {
-    const preloaded = path.join(place, 'preloaded.js');
+    const preloaded = path.join(tempDir, 'preloaded.js');
     fs.writeFileSync(preloaded, 'console.log("preloaded");');
     const text = 'await client.using("preloaded", () => {});';
     const program = javascript(`const client = new Redlock({ worker: true }); ${text}`, [],
       { ...environment, NODE_OPTIONS: `--require ${preloaded}` });
-    assert.deepEqual(await program.end(), { status: 0, said: 'preloaded', complained: '' });
+    assert.deepEqual(await program.end(), { status: 0, stdout: 'preloaded', stderr: '' });
   });
 });
