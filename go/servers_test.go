@@ -55,9 +55,7 @@ func startSharedServers() error {
 func newServer(t *testing.T, lines ...string) *server {
 	t.Helper()
 	s, err := startServer(lines...)
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip(err)
-	} else if err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.remove)
@@ -204,9 +202,6 @@ func urlsOf(servers []*server) []string {
 // cluster returns the servers of REDLOCK_NODES. Tests share them, and must not stop them.
 func cluster(t *testing.T) []*server {
 	t.Helper()
-	if sharedServers == nil {
-		t.Skip("this needs redis-server or valkey-server")
-	}
 	return sharedServers[:3:3]
 }
 

@@ -9,7 +9,6 @@ import (
 	"log"
 	"net"
 	"os"
-	"os/exec"
 	"testing"
 	"time"
 )
@@ -21,9 +20,8 @@ func TestMain(m *testing.M) {
 	net.DefaultResolver = resolver
 	_ = flag.Set("test.parallel", "8") // The tests spend most of their time waiting.
 
-	// Without a server program, the tests that need one are skipped.
-	if err := startSharedServers(); err != nil && !errors.Is(err, exec.ErrNotFound) {
-		log.Fatal(err)
+	if err := startSharedServers(); err != nil {
+		log.Fatal("cannot start redis-server or valkey-server: ", err)
 	}
 	code := m.Run()
 	for _, each := range sharedServers {

@@ -1,6 +1,5 @@
 """Programs that use the Go package: one in another module, and its examples."""
 
-import json
 import os
 import shutil
 import signal
@@ -20,8 +19,8 @@ def go(*arguments, cwd=None):
     return subprocess.check_output(["go", *arguments], cwd=cwd, env=env, input="", text=True)
 
 
-def status(name):
-    return json.loads(redlock("status --json", name).out)
+def await_status(name, member):
+    until(lambda: member in redlock("status --json", name).out)
 
 
 @pytest.fixture(scope="module")
@@ -55,7 +54,7 @@ def test_the_example_does_its_job(examples, nodes):
 def test_a_signal_ends_its_wait(examples, nodes):
     hold("nightly-report")
     job = Program(f"{examples}/nightly")
-    until(lambda: status("nightly-report")["in_line"] == 1)
+    await_status("nightly-report", '"in_line":1')
     job.end(signal.SIGINT)
     assert (job.code, job.err.count("context canceled")) == (1, 1)
 
@@ -68,7 +67,8 @@ def test_its_wait_times_out(examples, nodes):
 
 def test_a_job_is_not_repeated_after_a_signal(examples, nodes):
     first = Program(f"{examples}/once", "-head-start=0")
-    until(lambda: first.out and status("nightly")["held"])
+    until(lambda: first.out)
+    await_status("nightly", '"held":true')
     first.end()
     second = Program(f"{examples}/once", "-head-start=0").wait()
     assert (second.code, first.out + second.out) == (0, "The job runs.\n")
