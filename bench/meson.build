@@ -54,25 +54,17 @@ configure_file(
 	},
 )
 
-# The proxy makes nodes far away.
-if is_variable('chaos_proxy')
-	test(
-		'benchmarks run',
-		python,
-		args: [files('test_bench.py'), meson.project_build_root()],
-		depends: [redlock_bench, delay_relay, chaos_proxy],
-		suite: 'bench',
-		timeout: 600,
-	)
-endif
-
-if have_tests and have_cli and have_examples
-	test(
-		'benchmarks run on groups',
-		python,
-		args: [files('test_groups.py'), meson.project_build_root()],
-		depends: [redlock_bench, redlock_tool, shards],
-		suite: 'bench',
-		timeout: 300,
-	)
+if have_tests
+	foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
+		test(
+			'bench ' + name,
+			pytest,
+			args: files('test_' + name + '.py'),
+			env: pytest_env,
+			depends: [redlock_bench, delay_relay, get_variable('chaos_proxy', []),
+				get_variable('redlock_tool', []), get_variable('shards', [])],
+			suite: 'bench',
+			timeout: 600,
+		)
+	endforeach
 endif

@@ -1,7 +1,4 @@
-"""The benchmarks run, and their figures add up; never how fast.
-
-usage: test_bench.py BUILD
-"""
+"""The benchmarks run, and their figures add up. These tests do not check any speed."""
 
 import contextlib
 import json
@@ -10,33 +7,42 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 from unittest import mock
 from xml.etree import ElementTree
 
-os.environ["BENCH_BUILD"] = sys.argv[1]
-os.environ["REDLOCK_CONFIG"] = "/dev/null"
-import compare_etcd  # noqa: E402
-import instructions  # noqa: E402
-import minority  # noqa: E402
-import saturation  # noqa: E402
-from compare_libraries import play_script, scripts  # noqa: E402
-from contended_lock import hand_overs_us  # noqa: E402
-from relay import delayed_urls  # noqa: E402
-from tables import beside, compared, with_ratio  # noqa: E402
-from testbed import (  # noqa: E402
-    BENCH, BUILD, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed,
-)  # fmt: skip
+import pytest
+
+import compare_etcd
+import instructions
+import manual
+import minority
+import project
+import saturation
+from compare_libraries import play_script, scripts
+from contended_lock import hand_overs_us
+from relay import delayed_urls
+from tables import beside, compared, with_ratio
+from testbed import BENCH, Figures, Testbed, add_tls_ports, certificates, converse, local_testbed
+
+Testbed.__test__ = False  # Because of its name, pytest would take it for a class of tests.
+pytestmark = pytest.mark.skipif(project.has("sanitizers"), reason="a sanitizer build has no proxy")
+needs_tls = pytest.mark.skipif(not (project.has("tls") and shutil.which("openssl")),
+                               reason="needs a build with TLS, and the openssl command")
 
 HERE = pathlib.Path(__file__).resolve().parent
 CYCLES = {"cycles": 60}
 PAGES = HERE.parent / "docs/benchmarks.md", HERE / "README.md"
 # Every password here contains this.
 SECRET = "s3cret"
-HAVE_TLS = json.loads((BUILD / "bench/build_info.json").read_text())["tls"] != "none"
 UNITS = {"µs": 1, "ms": 1e3, "s": 1e6}
+
+
+@pytest.fixture(scope="module")
+def testbed():
+    with local_testbed() as started:
+        yield started
 
 
 def ranks(figures, step):
@@ -93,7 +99,7 @@ def test_every_kind_of_lock_is_measured_beside_a_frozen_server(testbed: Testbed)
             assert figures[f"{load.step}_p50_us"] >= least_us, (kind, figures)
 
 
-def test_a_slow_and_a_frozen_server_are_compared_with_healthy_ones(_testbed: Testbed) -> None:
+def test_a_slow_and_a_frozen_server_are_compared_with_healthy_ones() -> None:
     said = bench("report", "minority", "--quick", "--seconds", "1")
     assert said.returncode == 0
     rate, contention = tables(said.stdout)
@@ -103,7 +109,7 @@ def test_a_slow_and_a_frozen_server_are_compared_with_healthy_ones(_testbed: Tes
 
 
 def test_readers_may_overlap_with_each_other_but_not_with_a_writer(testbed: Testbed) -> None:
-    """They keep the lock for longer than its lease."""
+    """The clients keep the lock for longer than its lease."""
     command = [BENCH, "contend", *testbed.urls, "processes=2", "ttl_ms=200", "hold_ms=1000"]
     assert converse([*command, "readers=1"], {})["overlaps"]
     assert not converse([*command, "readers=2"], {})["overlaps"]
@@ -111,18 +117,18 @@ def test_readers_may_overlap_with_each_other_but_not_with_a_writer(testbed: Test
 
 def test_two_holders_at_once_are_seen(testbed):
     """Clients that keep a lock for longer than its lease."""
-    command = [f"{sys.argv[1]}/bench/redlock-bench", "polling", *testbed.urls, "ttl_ms=100"]
+    command = [BENCH, "polling", *testbed.urls, "ttl_ms=100"]
     told = converse([*command, "hold_ms=500", "waiters=8", "ms=2000"], {})
     assert told["first_error"] == "TWO HELD THE LOCK AT ONCE", told
 
 
-def test_a_hand_over_begins_with_the_first_release_that_a_worker_waited_for(_testbed):
+def test_a_hand_over_begins_with_the_first_release_that_a_worker_waited_for():
     passed_on, missed_one, free = (5, 13, 20), (6, 27, 30), (40, 41, 50)
     assert hand_overs_us([(0, 1, 10), passed_on, missed_one, free]) == [3, 17]
 
 
 def test_libraries_of_nodejs(testbed):
-    """As many as this machine has."""
+    """Runs the libraries that are installed."""
     for name in scripts():
         told = play_script(testbed, name, "20", 0.1)
         figures = told["figures"]
@@ -142,14 +148,14 @@ def bench(*words, **variables):
 
 
 def tables(text):
-    """Each as a list of rows, the first of which is the heading."""
+    """Yields each table as a list of rows, the first of which is the heading."""
     for table in re.findall(r"(?:^\|.*\n)+", text, re.MULTILINE):
         rows = [[cell.strip() for cell in row.split("|")[1:-1]] for row in table.splitlines()]
         yield [rows[0], *rows[2:]]
 
 
 def bounds(cell):
-    """Of the values that are rounded to this."""
+    """The lowest and the highest value that would be rounded to the cell's figure."""
     median = re.sub(r"[~,]| [±(].*", "", cell)
     number, _, unit = median.partition(" ")
     error = 0.5 * 10 ** -len(number.partition(".")[2])
@@ -169,7 +175,7 @@ def check_ratios(text):
 
 
 def documented(said):
-    """The headings of its tables, which are those of the documents."""
+    """Returns the headings of the printed tables, and checks that the manual has them too."""
     known = [table[0] for page in PAGES for table in tables(page.read_text(encoding="utf-8"))]
     headings = [table[0] for table in tables(said.stdout)]
     # A quick run of growth has only the first columns.
@@ -177,12 +183,12 @@ def documented(said):
     return headings
 
 
-def test_ratios_agree_with_the_figures_beside_them(_testbed):
+def test_ratios_agree_with_the_figures_beside_them():
     assert all(check_ratios(page.read_text(encoding="utf-8")) for page in PAGES)
     assert check_ratios(bench("load", "--rounds", "3", "--seconds", "0.02").stdout) == 21
 
 
-def test_a_difference_is_marked_if_the_rounds_overlap(_testbed: Testbed) -> None:
+def test_a_difference_is_marked_if_the_rounds_overlap() -> None:
     base: list[float | None] = [100, 80, None, 110]
     assert compared([150, 105, 120], base) == ["120 µs ±25%", "100 µs ±20%", "~1.20 (0.95–1.88)"]
     assert compared([150, 111, 120], base)[2] == "1.20 (1.01–1.88)"
@@ -194,7 +200,7 @@ def test_a_difference_is_marked_if_the_rounds_overlap(_testbed: Testbed) -> None
     assert compared([0, 1, 1], [0, 1, 1])[2] == "~1.00 (0.00–inf)"
 
 
-def test_the_spread_is_reported_if_there_are_several_rounds(_testbed: Testbed) -> None:
+def test_the_spread_is_reported_if_there_are_several_rounds() -> None:
     words = "--in-flight", "1", "--seconds", "0.02"
     said = bench(*words).stdout
     assert re.search(r"±\d+% \| ~?[\d.]+ \([\d.]+–[\d.]+\)", said) and "within the spread" in said
@@ -254,7 +260,7 @@ def test_a_rate_that_is_not_sustained_is_reported(testbed: Testbed) -> None:
     assert not testbed.play("ours", "rtt", rate=120, ms=500)["sustained"]
 
 
-def test_the_rate_option_is_applied_or_refused(_testbed: Testbed) -> None:
+def test_the_rate_option_is_applied_or_refused() -> None:
     for words in (["summary"], ["load"], ["load", "--condition", "hung1"]):
         said = bench(*words, "--quick", "--json", "--rate", "70")
         (table,) = json.loads(said.stdout)["tables"].values()
@@ -272,13 +278,13 @@ def test_nodes_of_others_are_left_alone(testbed):
     assert refused.returncode != 0 and "stop and kill servers" in refused.stderr
 
 
-def test_one_table_without_a_mode(_testbed):
+def test_one_table_without_a_mode():
     said = bench("--quick", "--in-flight", "1,20")
     assert said.returncode == 0 and len(documented(said)) == 1
     assert "round 1 of 1" in said.stderr
 
 
-def test_json_is_all_that_is_printed(_testbed):
+def test_json_is_all_that_is_printed():
     for mode in ("summary", "load", "steps", "contend", "growth"):
         found = json.loads(bench(mode, "--quick", "--json", "--processes", "1").stdout)
         assert len(found["servers"]) == 5 and found["machine"]["processors"] > 0
@@ -289,21 +295,22 @@ def test_json_is_all_that_is_printed(_testbed):
     assert 0 < figures["acquire_p10_us"] <= figures["acquire_p50_us"] <= figures["acquire_p995_us"]
 
 
-def test_the_chart_has_a_curve_for_each_client(_testbed):
-    with tempfile.TemporaryDirectory() as folder:
-        refused = bench("--svg", f"{folder}/missing/chart.svg")
-        assert refused.returncode != 0 and "Measuring" not in refused.stderr
-        if shutil.which("gnuplot"):
-            bench("--quick", "--in-flight", "1,8", "--svg", f"{folder}/chart.svg")
-            text = "".join(ElementTree.parse(f"{folder}/chart.svg").getroot().itertext())
-            assert text.count("libredlock, ") == text.count("baseline, ") == 2
+def test_a_chart_that_cannot_be_written_is_refused_before_measuring():
+    refused = bench("--svg", "missing/chart.svg")
+    assert refused.returncode != 0 and "Measuring" not in refused.stderr
+
+
+@pytest.mark.skipif(not shutil.which("gnuplot"), reason="needs gnuplot")
+def test_the_chart_has_a_curve_for_each_client():
+    bench("--quick", "--in-flight", "1,8", "--svg", "chart.svg")
+    text = "".join(ElementTree.parse("chart.svg").getroot().itertext())
+    assert text.count("libredlock, ") == text.count("baseline, ") == 2
 
 
 @contextlib.contextmanager
 def protected_servers():
     """Host and port of three servers with a password, and with the user of docs/operations.md."""
-    manual = (HERE.parent / "docs/operations.md").read_text(encoding="utf-8")
-    user = re.search(r"^ACL SETUSER lock on .*", manual, re.MULTILINE)[0]
+    user = re.search(r"^ACL SETUSER lock on .*", manual.text("docs/operations.md"), re.MULTILINE)[0]
     with local_testbed() as testbed:
         for node in range(3):
             testbed.servers.ask(node, *user.replace("PASSWORD", f"{SECRET}-of-lock").split())
@@ -312,13 +319,13 @@ def protected_servers():
 
 
 def clients(*words, **variables):
-    """Those that were measured, and the notes."""
+    """Runs a benchmark on the given nodes. Returns the measured clients, and the notes."""
     said = bench("--quick", "--json", "--in-flight", "1", "--nodes", *words, **variables)
     found = json.loads(said.stdout)
     return [each["client"] for each in found["tables"]["summary"]["results"]], found["notes"]
 
 
-def test_servers_with_passwords_in_every_list_syntax(_testbed):
+def test_servers_with_passwords_in_every_list_syntax():
     everyone = ["libredlock", "baseline", "ping"]
     with protected_servers() as (servers, hosts), tempfile.NamedTemporaryFile("w") as settings:
         urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
@@ -341,7 +348,7 @@ def test_servers_with_passwords_in_every_list_syntax(_testbed):
             assert words.ask("KEYS", "*:clients") == []
 
 
-def test_the_baseline_is_left_out_where_it_cannot_connect(_testbed):
+def test_the_baseline_is_left_out_where_it_cannot_connect():
     with protected_servers() as (servers, hosts):
         urls = [f"redis://:{SECRET}%2F%40@{host}" for host in hosts]
         measured, notes = clients(f"{urls[0]} | {urls[1]}")
@@ -353,7 +360,7 @@ def test_the_baseline_is_left_out_where_it_cannot_connect(_testbed):
             assert f"baseline client is left out: it cannot connect to {hosts[2]}" in said.stderr
 
 
-def test_mistakes_are_explained_without_the_password(_testbed):
+def test_mistakes_are_explained_without_the_password():
     with protected_servers() as (_, (host, *_)):
         for cause, *words in (
             ("WRONGPASS", "--nodes", f"redis://:{SECRET}@{host}"),
@@ -379,6 +386,7 @@ def tls_servers(certificate="server"):
         yield testbed.servers, urls, certificates(testbed.servers)
 
 
+@needs_tls
 def test_tls_nodes_are_measured_without_the_baseline(testbed):
     with tls_servers() as (servers, urls, certs):
         measured, notes = clients(*urls, SSL_CERT_FILE=f"{certs}/ca.crt")
@@ -400,13 +408,15 @@ def test_tls_nodes_are_measured_without_the_baseline(testbed):
         assert sum("not encrypted" in note for note in notes) == 1, notes
 
 
-def test_tls_errors_name_the_cause(_testbed):
+@needs_tls
+def test_tls_errors_name_the_cause():
     for certificate, cause in (("strange", "unknown CA"), ("other", "not 127.0.0.1")):
         with tls_servers(certificate) as (_, urls, certs):
             said = bench("--quick", "--nodes", *urls, SSL_CERT_FILE=f"{certs}/ca.crt")
             assert said.returncode != 0 and cause in said.stderr and not said.stdout, cause
 
 
+@needs_tls
 def test_tls_is_compared_with_plain_connections(testbed):
     said = bench("tls", "--quick")
     assert said.returncode == 0 and "errors" not in said.stderr
@@ -422,7 +432,7 @@ def test_tls_is_compared_with_plain_connections(testbed):
         assert 0 < 2 * counts[0] < counts[1], counts
 
 
-def test_a_plain_cycle_may_not_pay_for_tls(_testbed):
+def test_a_plain_cycle_may_not_pay_for_tls():
     """Also without a baseline to compare with, for which the status is otherwise 77."""
     for count, status in ((1020, 77), (1021, 1)):
         counts = {"OpenSSL": count, "none": 1000}
@@ -434,7 +444,7 @@ def test_a_plain_cycle_may_not_pay_for_tls(_testbed):
             assert instructions.main() == status
 
 
-def test_python_beside_redis_py(_testbed):
+def test_python_beside_redis_py():
     said = bench("python", "--quick", PYTHONPATH="/unrelated")
     rows = [line for line in said.stdout.splitlines() if "libredlock, " in line]
     assert said.returncode == 0 and "errors" not in said.stderr
@@ -442,7 +452,7 @@ def test_python_beside_redis_py(_testbed):
     assert len(documented(said)) == 1
 
 
-def test_each_that_waits_in_python_has_its_turn(_testbed):
+def test_each_that_waits_in_python_has_its_turn():
     said = bench("python", "--waiting", "--quick", "--waiters", "20")
     assert said.returncode == 0 and "errors" not in said.stderr
     assert re.search(r"turn within.*\| 20 \|", said.stdout), said.stdout
@@ -451,8 +461,7 @@ def test_each_that_waits_in_python_has_its_turn(_testbed):
 
 def test_etcd_is_delayed_on_every_link(testbed: Testbed) -> None:
     if why := compare_etcd.obstacle(testbed):
-        print(f"# etcd is skipped: {why}")
-        return
+        pytest.skip(why)
     # With this variable, etcd would refuse to start.
     said = bench("peers", "--quick", "--seconds", "0.3", "--in-flight", "2", ETCD_NAME="other")
     assert compare_etcd.HEADING in documented(said) and "etcd had" not in said.stderr
@@ -462,33 +471,20 @@ def test_etcd_is_delayed_on_every_link(testbed: Testbed) -> None:
         assert bounds(row[3])[1] >= round_trips * 10e3, row
 
 
-def test_etcd_is_left_out_with_a_reason(testbed: Testbed) -> None:
+def test_etcd_is_not_compared_with_given_nodes(testbed: Testbed) -> None:
     assert "own servers" in str(compare_etcd.obstacle(Testbed(testbed.urls)))
-    if compare_etcd.obstacle(testbed):
-        return
-    with tempfile.TemporaryDirectory() as folder:
-        broken = pathlib.Path(folder, "etcd")
-        broken.write_text("#!/bin/sh\necho the disk is full; exit 1\n")
-        broken.chmod(0o755)
-        said = bench("report", "etcd", "--quick", PATH=f"{folder}:{os.environ['PATH']}")
+
+
+def test_a_broken_etcd_is_left_out_with_a_reason(testbed, place):
+    if why := compare_etcd.obstacle(testbed):
+        pytest.skip(why)
+    (place / "etcd").write_text("#!/bin/sh\necho the disk is full; exit 1\n")
+    (place / "etcd").chmod(0o755)
+    said = bench("report", "etcd", "--quick", PATH=f"{place}:{os.environ['PATH']}")
     assert said.returncode == 0 and re.search("etcd is left out: .*disk is full", said.stderr)
 
 
-def test_the_report_has_the_tables_of_the_document(_testbed):
+def test_the_report_has_the_tables_of_the_document():
     names = "peers conditions steps contend saturation growth".split()
     said = bench("report", "--quick", *names, *["latency"] * bool(shutil.which("gnuplot")))
     assert said.returncode == 0 and len(documented(said)) >= 8
-
-
-def main():
-    with local_testbed() as testbed:
-        for name, test in list(globals().items()):
-            if name.startswith("test_tls_") and not (HAVE_TLS and shutil.which("openssl")):
-                print(f"# {name}: skipped, needs a build with TLS and the openssl command")
-            elif name.startswith("test_"):
-                print(f"# {name}", flush=True)
-                test(testbed)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,21 +1,31 @@
-"""The benchmarks run on Sentinel groups and Clusters; never how fast.
-
-usage: test_groups.py BUILD
-"""
+"""The benchmarks run on Sentinel groups and Clusters. These tests do not check any speed."""
 
 import collections
 import itertools
 import json
 import re
-import sys
 
-# This comes first, because it sets the build directory and the path of the other modules.
-from test_bench import BENCH, SECRET, bench, bounds, clients, converse, documented, tables
+import pytest
 
 from groups import Cluster, SentinelGroup
+from project import BUILD, has
 from servers import running, supports
+from test_bench import BENCH, SECRET, bench, bounds, clients, converse, documented, tables
 
-SKIP = 77
+pytestmark = [
+    pytest.mark.skipif(not supports("Sentinel users"), reason="Sentinel groups need Redis 6.2"),
+    pytest.mark.skipif(not (has("cli") and (BUILD / "examples").exists()),
+                       reason="needs a build with the redlock command and the examples"),
+]
+
+
+@pytest.fixture(scope="module")
+def groups():
+    with (
+        SentinelGroup(password=SECRET, sentinel_password=f"{SECRET},2") as sentinels,
+        Cluster(password=SECRET) as cluster,
+    ):
+        yield sentinels, cluster
 
 
 def commands_in_cycles(group, count):
@@ -73,46 +83,29 @@ def test_group_urls_are_compared_with_plain_ones(groups):
     assert "starts its own servers" in bench("groups", "--nodes", groups[0].url()).stderr
 
 
-def test_the_commands_per_shard_fall_in_proportion(_groups):
+def test_the_commands_per_shard_fall_in_proportion():
     said = bench("shards", "--quick")
     assert len(documented(said)) == 1
     for row in next(tables(said.stdout))[1:]:
         assert 0.95 <= int(row[0]) * float(row[3]) <= 1.1, row
 
 
-def test_a_crash_stops_locks_for_the_longest_ttl_and_three_seconds(_groups):
+def test_a_crash_stops_locks_for_the_longest_ttl_and_three_seconds():
     said = bench("failover", "--quick")
     assert len(documented(said)) == 1
     for *_, max_ttl_s, wait, survived in next(tables(said.stdout))[1:]:
         assert bounds(wait)[1] > (int(max_ttl_s) + 3) * 1e6 and survived == "0 of 1"
 
 
-def test_a_handover_costs_a_cluster_more_than_a_sentinel_group(_groups):
+def test_a_handover_costs_a_cluster_more_than_a_sentinel_group():
     said = bench("traffic", "--quick")
     assert len(documented(said)) == 1
     sentinel, cluster = (float(row[-1].split()[0]) for row in next(tables(said.stdout))[1:])
     assert cluster > sentinel > 0
 
 
-def test_resharding_without_clients_costs_a_startup_delay(_groups):
+def test_resharding_without_clients_costs_a_startup_delay():
     said = bench("resharding", "--quick")
     assert len(documented(said)) == 1
     for voters, importers, _, wait in next(tables(said.stdout))[1:]:
         assert voters != importers or bounds(wait)[1] > 8e6
-
-
-def main():
-    if not supports("Sentinel users"):
-        print("skipped: Sentinel groups need Redis 6.2")
-        sys.exit(SKIP)
-    with (
-        SentinelGroup(password=SECRET, sentinel_password=f"{SECRET},2") as sentinels,
-        Cluster(password=SECRET) as cluster,
-    ):
-        for name, test in list(globals().items()):
-            if name.startswith("test_"):
-                print(f"# {name}", flush=True)
-                test((sentinels, cluster))
-
-
-main()

@@ -10,9 +10,10 @@ test('cluster quorum', flock, suite: 'cluster', timeout: 90, priority: 3,
   depends: test_quorum)
 
 if is_variable('chaos_client')
-  test('cluster outages', flock, suite: ['cluster', 'containers'], timeout: 90, priority: 2,
-    args: [meson.current_build_dir(), python.full_path(), files('check_outages.py'),
-      meson.project_build_root()],
-    env: {'PYTHONPATH': root / 'test/support' + ':' + root / 'test/soak'},
-    depends: chaos_client)
+  foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
+    test('cluster ' + name, flock, suite: ['cluster', 'containers'], timeout: 90, priority: 2,
+      args: [meson.current_build_dir(), pytest.full_path(), '-qs', files('test_' + name + '.py')],
+      env: pytest_env,
+      depends: chaos_client)
+  endforeach
 endif

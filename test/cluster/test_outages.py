@@ -1,33 +1,34 @@
-#!/usr/bin/env python3
 """The quorum on five containers, which are stopped, killed, frozen and partitioned. While two are
-away, clients get their locks; without a majority they are told so, and none gets a lock; when the
-nodes are back, all goes on. The judge of the soak reads what the clients write down: no two of them
-hold a lock at once, no wait is without an end, nothing is left behind.
+unavailable, clients acquire locks. Without a majority they report that there is no quorum, and they
+recover when the nodes return. The soak test's judge then checks the clients' logs for overlapping
+leases, endless waits and leftover keys.
 
-usage: REDLOCK_TEST_CLUSTER=1 check_outages.py BUILD          after ./dev cluster up
-
-Without that variable it leaves the containers alone, and exits with status 77. If
+The test is skipped, and leaves the containers alone, unless REDLOCK_TEST_CLUSTER is set, as
+./dev test cluster does. With pytest's -s, it prints each check as it passes. If
 REDLOCK_TEST_CLUSTER_USER is set, the servers must run as that user.
 """
 
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import re
 import sys
-import tempfile
 import time
 
-from client_processes import ClientProcesses
-from isolated_servers import Containers
-from leftovers import provoke_partial_grants
+import pytest
+
 from processes import until
+from project import BUILD, ROOT
 from servers import NODES, run
+
+sys.path.append(str(ROOT / "test/soak"))
+from client_processes import ClientProcesses  # noqa: E402
+from isolated_servers import Containers  # noqa: E402
+from leftovers import provoke_partial_grants  # noqa: E402
 
 CLIENTS = 3
 PATIENCE_S = 60
-ENOUGH = 30  # More grants than were on their way.
+ENOUGH = 30  # More results than can have been in flight before an outage.
 # Killing comes last because it also discards requests that a partition has delayed, which could
 # otherwise set a key after the clients have exited.
 OUTAGES = {
@@ -36,7 +37,6 @@ OUTAGES = {
     "partitioned": (Containers.disconnect, Containers.reconnect),
     "killed": (Containers.kill, Containers.start),
 }
-passed = []
 
 
 def in_parallel(action, nodes, numbers):
@@ -56,15 +56,12 @@ def connected_clients(nodes, node):
     return len(set(re.findall(r" name=(chaos\S*) .* sub=0 ", nodes.ask(node, "CLIENT", "LIST"))))
 
 
-def count(clients, words):
-    return sum(clients.log(name).read_text().count(words) for name in clients.processes)
+def count(clients, text):
+    return sum(clients.log(name).read_text().count(text) for name in clients.processes)
 
 
-def report(what, holds):
-    print("ok -" if holds else "not ok -", what, flush=True)
-    if not holds:
-        sys.exit(1)
-    passed.append(what)
+def report(what):
+    print("ok -", what, flush=True)
 
 
 def user_of(nodes, node):
@@ -74,23 +71,24 @@ def user_of(nodes, node):
 
 def check_user(nodes, when):
     if expected := os.environ.get("REDLOCK_TEST_CLUSTER_USER"):
-        users = sorted({user_of(nodes, node) for node in range(NODES)})
-        report(f"{when}, the servers run as the user {' or '.join(users)}", users == [expected])
+        assert {user_of(nodes, node) for node in range(NODES)} == {expected}
+        report(f"{when}, the servers run as the user {expected}")
 
 
-def wait_for(clients, words, what):
-    """Until the clients have written that often enough from now on."""
-    before, end = count(clients, words), time.monotonic() + PATIENCE_S
-    while count(clients, words) < before + ENOUGH and time.monotonic() < end:
+def wait_for(clients, text, what):
+    """Wait until the clients have logged the text another ENOUGH times."""
+    target, end = count(clients, text) + ENOUGH, time.monotonic() + PATIENCE_S
+    while count(clients, text) < target:
+        assert time.monotonic() < end, f"timed out: {what}"
         time.sleep(0.02)
-    report(what, count(clients, words) >= before + ENOUGH)
+    report(what)
 
 
-def play(clients, nodes):
-    for name, (hurt, heal) in OUTAGES.items():
-        in_parallel(hurt, nodes, (0, 1))
+def run_outages(clients, nodes):
+    for name, (fail, heal) in OUTAGES.items():
+        in_parallel(fail, nodes, (0, 1))
         wait_for(clients, " won ", f"nodes 1 and 2 {name}: clients still acquire locks")
-        hurt(nodes, 2)
+        fail(nodes, 2)
         clients.journal.say("away")
         what = f"node 3 {name} too: clients report no quorum"
         wait_for(clients, "status=REDLOCK_ENOQUORUM", what)
@@ -98,8 +96,8 @@ def play(clients, nodes):
         heal(nodes, 2)
         wait_for(clients, " won ", "node 3 back: clients acquire locks again")
         in_parallel(heal, nodes, (0, 1))
-        # Those that were away are needed.
-        in_parallel(hurt, nodes, (3, 4))
+        # Now a quorum needs the nodes that have recovered.
+        in_parallel(fail, nodes, (3, 4))
         wait_for(clients, " won ", f"nodes 1 and 2 back, 4 and 5 {name}: the recovered nodes vote")
         in_parallel(heal, nodes, (3, 4))
     # A client can release its keys on a restarted node only after it has reconnected.
@@ -115,37 +113,37 @@ def delete_keys(nodes, prefix):
                 words.ask("DEL", key)
 
 
-def main():
-    build, nodes, begin = pathlib.Path(sys.argv[1]), Containers(""), time.monotonic()
+@pytest.fixture
+def nodes():
     if not os.environ.get("REDLOCK_TEST_CLUSTER"):
-        print("skipped: it needs the compose cluster (./dev test cluster)")
-        sys.exit(77)
+        pytest.skip("needs the compose cluster (./dev test cluster)")
+    nodes = Containers("")
     run("docker", "inspect", *map(nodes.container, range(NODES)))
-    with tempfile.TemporaryDirectory(prefix="redlock-cluster-") as place:
-        clients = ClientProcesses(pathlib.Path(place), f"cluster:{os.getpid()}:")
-        in_parallel(restore, nodes, range(NODES))
-        check_user(nodes, "before the outages")
-        try:
-            for number in range(CLIENTS):
-                command = [build / "test/soak/chaos_client"]
-                command += ["--log", clients.log(f"client{number}")]
-                command += ["--prefix", clients.prefix, "--seed", number + 1, "--max-ttl", 2000]
-                clients.launch(f"client{number}", [*command, *map(nodes.url, range(NODES))])
-            clients.journal.say("begin")
-            play(clients, nodes)
-            clients.journal.say("end")
-            clients.end()
-            verdict = clients.verdict(nodes)
-        finally:
-            clients.down()
-            in_parallel(restore, nodes, range(NODES))
-            delete_keys(nodes, clients.prefix)
+    in_parallel(restore, nodes, range(NODES))
+    return nodes
+
+
+@pytest.fixture
+def clients(nodes, place):
+    clients = ClientProcesses(place, f"cluster:{os.getpid()}:")
+    yield clients
+    clients.down()
+    in_parallel(restore, nodes, range(NODES))
+    delete_keys(nodes, clients.prefix)
+
+
+def test_locks_need_only_a_majority_and_stay_exclusive_through_all_outages(clients, nodes):
+    check_user(nodes, "before the outages")
+    for number in range(CLIENTS):
+        command = [BUILD / "test/soak/chaos_client", "--log", clients.log(f"client{number}")]
+        command += ["--prefix", clients.prefix, "--seed", number + 1, "--max-ttl", 2000]
+        clients.launch(f"client{number}", [*command, *map(nodes.url, range(NODES))])
+    clients.journal.say("begin")
+    run_outages(clients, nodes)
+    clients.journal.say("end")
+    clients.end()
+    verdict = clients.verdict(nodes)
     check_user(nodes, "after their restarts")
-    for at_s, text in verdict["violations"]:
-        print(f"not ok - {at_s:.3f} s: {text}")
+    assert not verdict["violations"], "\n".join(map(str, verdict["violations"]))
     what = "no two holders at once, no endless wait, no key left behind"
-    report(f"{verdict['grants']} grants: {what}", not verdict["violations"])
-    print(f"{len(passed)} passed in {time.monotonic() - begin:.0f}s")
-
-
-main()
+    report(f"{verdict['grants']} grants: {what}")

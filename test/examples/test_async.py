@@ -1,74 +1,65 @@
-#!/bin/sh
-# test_async.sh BUILD_ROOT FIRST_PORT - the program of docs/async-api.md handles each way in which a job can end
-# early. (test/docs/test_documents.py runs it to its normal end.)
-# shellcheck disable=SC1091
-. "$(dirname "$0")/../support/harness.sh"
+"""The program of docs/async-api.md handles each way in which a job can stop early. The docs suite
+runs it to completion."""
 
-start_cluster 3
+import signal
 
-# Start the program in the background, with all its output in $dir/out.
-start()
-{
-	: >"$dir/out"
-	"$examples/async" "$@" >"$dir/out" 2>&1 &
-	program=$!
-	children="$children $program"
-}
+import pytest
 
-await_first_step()
-{
-	until grep -q '^step 1' "$dir/out" || ! kill -0 "$program" 2>/dev/null; do
-		sleep 0.05
-	done
-}
+from example_support import example, has_waiter, lines, stop, wait_for_output
+from processes import hold, redlock, until
 
-# ends TEXT STATUS PATTERN - the program exits with that status, and has printed that.
-ends()
-{
-	wait "$program"
-	claim "$1" "$? $(grep -c "$3" "$dir/out")" = "$2 1"
-	cat "$dir/out"
-}
 
-start http://localhost
-ends "a bad URL is explained" 64 'URL of node 1'
+@pytest.fixture
+def job(nodes):
+    """The program, after its first step."""
+    return wait_for_output(example("async"), "^step 1")
 
-hold report
-start
-await_status report '"in_line": *1'
-kill -TERM "$program"
-ends "SIGTERM cancels the wait" 1 '^not acquired: .*cancelled'
-start
-ends "a timeout names the nodes that another client holds" 1 '^not acquired: .*:[0-9]*, .*: held'
-let_go
 
-start
-await_first_step
-kill -INT "$program"
-ends "SIGINT stops the job and releases the lock" 1 '^released'
+def assert_exits(program, status, pattern):
+    assert program.wait().code == status
+    assert lines(program.out + program.err, pattern) == 1
 
-start
-await_first_step
-kill -STOP "$program"
-"$redlock" run -w 30s report -- true
-claim "another client gets the lock of a paused process" $? -eq 0
-steps=$(grep -c '^step' "$dir/out")
-kill -CONT "$program"
-ends "the paused process learns that its lease is lost" 1 '^lost: '
-claim "and does no further step" "$(grep -c '^step' "$dir/out")" -eq "$steps"
 
-start
-await_first_step
-for node in $(echo "$REDLOCK_NODES" | tr , ' '); do
-	redis-cli -u "$node" DEL report >/dev/null
-done
-ends "a job whose keys were deleted stops at the next renewal" 1 '^lost: .*no longer has this lease'
+def test_a_bad_url_is_explained(nodes):
+    assert_exits(example("async", "http://localhost"), 64, "URL of node 1")
 
-start
-await_first_step
-"$redlock" cluster stop --dir "$dir/nodes" >/dev/null
-ends "without a quorum, the job stops when its lease is at risk" 1 '^at risk: .*too few nodes renewed it'
 
-start
-ends "without nodes, the error names each of them" 1 'unreachable.*unreachable.*unreachable'
-finish
+def test_sigterm_cancels_the_wait(nodes):
+    hold("report --")
+    waiter = example("async")
+    until(lambda: has_waiter("report"))
+    assert_exits(waiter.end(), 1, "^not acquired: .*cancelled")
+
+
+def test_a_timeout_names_the_nodes_that_another_client_holds(nodes):
+    hold("report --")
+    assert_exits(example("async"), 1, r"^not acquired: .*:\d*, .*: held")
+
+
+def test_sigint_stops_the_job_and_releases_the_lock(job):
+    assert_exits(job.end(signal.SIGINT), 1, "^released")
+
+
+def test_a_paused_process_loses_its_lease_and_does_no_further_step(job):
+    job.process.send_signal(signal.SIGSTOP)
+    assert redlock("run -w 30s report -- true").code == 0
+    steps = lines(job.out, "^step")
+    job.process.send_signal(signal.SIGCONT)
+    assert_exits(job, 1, "^lost: ")
+    assert lines(job.out, "^step") == steps
+
+
+def test_a_job_whose_keys_were_deleted_stops_at_the_next_renewal(job, nodes):
+    for node in nodes:
+        node.ask("DEL", "report")
+    assert_exits(job, 1, "^lost: .*no longer has this lease")
+
+
+def test_without_a_quorum_the_job_stops_when_its_lease_is_at_risk(job, nodes):
+    stop(nodes)
+    assert_exits(job, 1, "^at risk: .*too few nodes renewed it")
+
+
+def test_without_nodes_the_error_names_each_of_them(nodes):
+    stop(nodes)
+    assert_exits(example("async"), 1, "unreachable.*unreachable.*unreachable")

@@ -1,30 +1,32 @@
-#!/bin/sh
-# test_build_commands.sh BUILD_ROOT FIRST_PORT - the programs are built by what their first lines
-# say, and by nothing else, in a copy of examples/.
-. "$(dirname "$0")/../support/harness.sh"
+"""Each example can be built with nothing but the command in its first comment."""
 
-command -v pkg-config >/dev/null || { echo "skipped: there is no pkg-config" && exit 77; }
-sources=$(dirname "$0")/../../examples
-cp "$sources"/*.c "$sources"/*.cpp "$dir"
-cd "$dir" || exit 1
-unset REDLOCK_NODES CFLAGS CXXFLAGS
+import re
+import shutil
 
-# The command in the first comment; its second line, too, if it is not over.
-build_line()
-{
-	sed -n -E '/^( \*|\/\/)   c(c|\+\+) /{s/^.{3} *//;:more;/\\$/{N;s/\\\n.{3} */ /;bmore};p;q}' "$1"
-}
+import pytest
 
-for source in *.c *.cpp; do
-	command=$(build_line "$source")
-	case $command in
-	c++*) command -v c++ >/dev/null || continue ;;
-	esac
-	echo "\$ $command"
-	# The tree that is built, as if it were installed.
-	PKG_CONFIG_PATH=$build/meson-uninstalled sh -euc "$command"
-	claim "$source is built" "$?" -eq 0
-	LD_LIBRARY_PATH=$build/lib "./${source%.*}" 2>/dev/null
-	claim "and says how it is used" $? -eq 64
-done
-finish
+from example_support import needs_pkg_config
+from processes import Program, shell
+from project import BUILD, ROOT
+
+SOURCES = sorted([*ROOT.glob("examples/*.c"), *ROOT.glob("examples/*.cpp")])
+
+
+def build_command(source):
+    joined = re.sub(r"\\\n.{3} *", " ", source.read_text(encoding="utf-8"))
+    return re.search(r"^(?: \*|//)   ((?:cc|c\+\+) .*)", joined, re.MULTILINE)[1]
+
+
+@needs_pkg_config
+@pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.name)
+def test_the_program_is_built_and_prints_its_usage(source, monkeypatch):
+    if source.suffix == ".cpp" and not shutil.which("c++"):
+        pytest.skip("needs c++")
+    shutil.copy(source, ".")
+    for name in "CFLAGS", "CXXFLAGS":
+        monkeypatch.delenv(name, raising=False)
+    # Use the build as if it were installed.
+    monkeypatch.setenv("PKG_CONFIG_PATH", f"{BUILD}/meson-uninstalled")
+    assert shell(f"set -eu; {build_command(source)}").wait().code == 0
+    monkeypatch.setenv("LD_LIBRARY_PATH", f"{BUILD}/lib")
+    assert Program(f"./{source.stem}").wait().code == 64

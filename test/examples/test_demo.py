@@ -1,10 +1,24 @@
-#!/bin/sh
-# test_demo.sh BUILD_ROOT FIRST_PORT - the demo ends with the lines that the README shows, but for
-# their numbers.
-set -eu
-root=$(dirname "$0")/../..
+"""Runs the short version of examples/demo.sh."""
 
-said=$("$root/examples/demo.sh" --quick --build "$1" --port "$2") || { echo "$said" && exit 1; }
-echo "$said"
-shown=$(awk '/^```$/ { shown = 0 } shown; /^```demo$/ { shown = 1 }' "$root/README.md")
-[ "$(echo "$said" | tail -n 4 | tr -d 0-9)" = "$(echo "$shown" | tr -d 0-9)" ]
+import re
+import shutil
+import subprocess
+
+import pytest
+
+import manual
+from project import BUILD, ROOT
+
+
+def lines_without_digits(text):
+    return re.sub(r"\d", "", text).splitlines()
+
+
+@pytest.mark.skipif(not shutil.which("bash"), reason="needs bash")
+def test_the_demo_ends_with_the_lines_that_the_readme_shows(first_port):
+    command = [ROOT / "examples/demo.sh", "--quick", "--build", BUILD, "--port", str(first_port)]
+    demo = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    print(demo.stdout)
+    assert demo.returncode == 0
+    shown = manual.block("README.md", "demo")
+    assert lines_without_digits(demo.stdout)[-4:] == lines_without_digits(shown)

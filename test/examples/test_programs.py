@@ -1,125 +1,119 @@
-#!/bin/sh
-# test_programs.sh BUILD_ROOT FIRST_PORT - the programs in C and C++ do their work under the lock, wait for
-# their turn, stop when the lock is lost, and say why they get none. (demo.sh has more of oversell.c.)
-# shellcheck disable=SC1091,SC2086 # The nodes in $urls are one argument each.
-. "$(dirname "$0")/../support/harness.sh"
+"""The C and C++ examples work under the lock, wait for their turn, stop when the lock is lost, and
+report why they cannot acquire it. test_demo.py covers more of oversell.c."""
 
-start_cluster 3
-# One argument for each node.
-urls=$(echo "$REDLOCK_NODES" | tr ',' ' ')
+import signal
 
-# play PROGRAM [ARG...]: sets code; what it says is in $dir/out, its complaints in $dir/error.
-play()
-{
-	program=$1
-	shift
-	"$examples/$program" "$@" >"$dir/out" 2>"$dir/error"
-	code=$?
-}
+import pytest
 
-# said FILE PATTERN: on so many lines.
-said()
-{
-	grep -c "$2" "$dir/$1"
-}
+import project
+from example_support import example, has_waiter, is_held, lines, stop, wait_for_output
+from processes import hold, until
 
-play epoll $urls
-claim "epoll works" "$code $(said out '^step ')" = "0 5"
-play many $urls
-claim "many works" "$code $(said out '^account:.*: ok')" = "0 20"
-if [ -x "$examples/nightly" ]; then
-	play nightly 3
-	claim "nightly works" "$code $(said out '^step ')" = "0 3"
-	all=$REDLOCK_NODES
-	REDLOCK_NODES=${all%%,*}
-	play nightly 3
-	claim "with one node, too" "$code $(said out '^step ')" = "0 3"
-	REDLOCK_NODES=$all
-fi
+needs_cpp = pytest.mark.skipif(not project.compiler("cpp"), reason="needs a C++ compiler")
 
-hold nightly-report
-play epoll $urls
-claim "epoll says that another has it" "$code $(said error 'still held by another')" = "1 1"
-if [ -x "$examples/nightly" ]; then
-	play nightly
-	claim "nightly, too" "$code $(said error 'another machine')" = "75 1"
-fi
-"$examples/epoll" $urls >"$dir/waited" &
-waiter=$!
-children="$children $waiter"
-await_status nightly-report '"in_line": *1'
-let_go
-wait "$waiter"
-claim "epoll gets the lock from its holder" "$? $(said waited '^step ')" = "0 5"
 
-"$examples/threads" $urls >"$dir/one" &
-first=$!
-play threads $urls
-claim "threads take turns" "$code $(said out ': done')" = "0 4"
-wait "$first"
-claim "with those of another process, too" "$? $(said one ': done')" = "0 4"
+@pytest.fixture
+def urls(nodes):
+    return [node.url for node in nodes]
 
-# A seller is paused while it thinks, for longer than its lease lasts; another one sells meanwhile. When it
-# goes on, it has decided on a number that is no longer true, and must not write it.
-shop=127.0.0.1:$first_port
-"$examples/oversell" "$shop" fill 20
-THINK_MS=2000 "$examples/oversell" "$shop" sell $urls >"$dir/paused" &
-paused=$!
-children="$children $paused"
-await_status shop '"held": *true'
-kill -STOP "$paused"
-play oversell "$shop" sell $urls
-claim "another seller sells all" $code -eq 0
-kill -CONT "$paused"
-wait "$paused"
-claim "the paused one ends well, and has sold nothing" "$? $(said paused 'not sold')" = "0 1"
-play oversell "$shop" count
-claim "each item is sold once" "$(cat "$dir/out")" = "20 sales, 20 items sold, 0 left"
 
-# stop_service_after PATTERN: start the service, and send SIGTERM when it has printed that. Sets code.
-stop_service_after()
-{
-	rm -f "$dir/service"
-	"$examples/service" >"$dir/service" 2>"$dir/service.error" &
-	service=$!
-	children="$children $service"
-	until grep -qs "$1" "$dir/service" || ! kill -0 "$service" 2>/dev/null; do
-		sleep 0.05
-	done
-	kill -TERM "$service"
-	wait "$service"
-	code=$?
-}
+def test_epoll_does_its_work(urls):
+    epoll = example("epoll", *urls).wait()
+    assert epoll.code == 0 and lines(epoll.out, "^step ") == 5
 
-stop_service_after ': started'
-claim "service: after SIGTERM it finishes its job, and ends with 0" \
-	"$code $(said service ': done')" = "0 $(said service ': started')"
-claim "and has printed its health" "$(said service '^health: .*ok')" -ge 1
 
-# All nodes go away while work is done.
-STEPS=1000000 "$examples/threads" $urls >"$dir/threads" 2>"$dir/threads.error" &
-threads=$!
-children="$children $threads"
-await_status reports '"held": *true'
-if [ -x "$examples/nightly" ]; then
-	"$examples/nightly" 1000000 >"$dir/nightly" 2>"$dir/nightly.error" &
-	nightly=$!
-	children="$children $nightly"
-	await_status nightly-report '"held": *true'
-fi
-"$redlock" cluster stop --dir "$dir/nodes" >/dev/null
-wait "$threads"
-claim "threads: it fails, and no thread did the job" "$? $(said threads ': done')" = "1 0"
-claim "the holder was stopped" "$(said threads.error 'stopped, the lock is lost')" -eq 1
-claim "the others are told why" "$(said threads.error 'too few nodes can vote .*unreachable')" -ge 1
-if [ -x "$examples/nightly" ]; then
-	wait "$nightly"
-	claim "nightly: the lock is lost on the way" "$? $(said nightly.error 'was lost')" = "79 1"
-	play nightly
-	claim "no nodes: each is named" "$code $(grep -o ': unreachable' "$dir/error" | wc -l)" = "69 3"
-fi
-play many $urls
-claim "many without nodes: each lock says why" "$code $(said out 'too few nodes can vote')" = "1 20"
-stop_service_after '^health: too few'
-claim "service without servers: no job, and it fails" "$code $(said service ': started')" = "1 0"
-finish
+def test_epoll_reports_another_holder(urls):
+    hold("nightly-report --")
+    epoll = example("epoll", *urls).wait()
+    assert epoll.code == 1 and lines(epoll.err, "still held by another") == 1
+
+
+def test_epoll_gets_the_lock_when_its_holder_releases_it(urls):
+    holder = hold("nightly-report --")
+    epoll = example("epoll", *urls)
+    until(lambda: has_waiter("nightly-report"))
+    holder.end()
+    assert epoll.wait().code == 0 and lines(epoll.out, "^step ") == 5
+
+
+def test_many_acquires_all_its_locks(urls):
+    many = example("many", *urls).wait()
+    assert many.code == 0 and lines(many.out, "^account:.*: ok") == 20
+
+
+def test_many_reports_the_missing_quorum_for_each_lock(nodes, urls):
+    stop(nodes)
+    many = example("many", *urls).wait()
+    assert many.code == 1 and lines(many.out, "too few nodes can vote") == 20
+
+
+@needs_cpp
+@pytest.mark.parametrize("node_count", [3, 1])
+def test_nightly_does_its_work(urls, node_count, monkeypatch):
+    monkeypatch.setenv("REDLOCK_NODES", ",".join(urls[:node_count]))
+    nightly = example("nightly", "3").wait()
+    assert nightly.code == 0 and lines(nightly.out, "^step ") == 3
+
+
+@needs_cpp
+def test_nightly_reports_another_holder(nodes):
+    hold("nightly-report --")
+    nightly = example("nightly").wait()
+    assert nightly.code == 75 and lines(nightly.err, "another machine") == 1
+
+
+@needs_cpp
+def test_nightly_stops_when_its_lock_is_lost(nodes):
+    nightly = example("nightly", "1000000")
+    until(lambda: is_held("nightly-report"))
+    stop(nodes)
+    assert nightly.wait().code == 79 and lines(nightly.err, "was lost") == 1
+
+
+@needs_cpp
+def test_nightly_names_each_unreachable_node(nodes):
+    stop(nodes)
+    nightly = example("nightly").wait()
+    assert nightly.code == 69 and nightly.err.count(": unreachable") == 3
+
+
+def test_the_threads_of_two_processes_take_turns(urls):
+    for threads in example("threads", *urls), example("threads", *urls):
+        assert threads.wait().code == 0 and lines(threads.out, ": done") == 4
+
+
+def test_all_threads_fail_with_a_reason_when_the_nodes_stop(nodes, urls, monkeypatch):
+    monkeypatch.setenv("STEPS", "1000000")
+    threads = example("threads", *urls)
+    until(lambda: is_held("reports"))
+    stop(nodes)
+    assert threads.wait().code == 1 and lines(threads.out, ": done") == 0
+    assert lines(threads.err, "stopped, the lock is lost") == 1
+    assert lines(threads.err, "too few nodes can vote .*unreachable") >= 1
+
+
+def test_a_seller_that_is_paused_beyond_its_lease_sells_nothing(nodes, urls, monkeypatch):
+    """Another seller works meanwhile, so the stock that the first one has read is out of date."""
+    shop = nodes[0].address
+    example("oversell", shop, "fill", "20").wait()
+    monkeypatch.setenv("THINK_MS", "2000")
+    paused = example("oversell", shop, "sell", *urls)
+    monkeypatch.delenv("THINK_MS")
+    until(lambda: is_held("shop"))
+    paused.process.send_signal(signal.SIGSTOP)
+    assert example("oversell", shop, "sell", *urls).wait().code == 0
+    paused.process.send_signal(signal.SIGCONT)
+    assert paused.wait().code == 0 and lines(paused.out, "not sold") == 1
+    assert example("oversell", shop, "count").wait().out == "20 sales, 20 items sold, 0 left\n"
+
+
+def test_the_service_reports_its_health_and_finishes_its_job_after_sigterm(nodes):
+    service = wait_for_output(example("service"), ": started").end()
+    assert service.code == 0 and lines(service.out, ": done") == lines(service.out, ": started")
+    assert lines(service.out, "^health: .*ok") >= 1
+
+
+def test_the_service_starts_no_job_and_fails_without_servers(nodes):
+    stop(nodes)
+    service = wait_for_output(example("service"), "^health: too few").end()
+    assert service.code == 1 and lines(service.out, ": started") == 0

@@ -1,66 +1,51 @@
-#!/bin/sh
-# test_systemd.sh BUILD_ROOT FIRST_PORT - billing.service on two service managers, which stand
-# for two machines. They run in namespaces of their own, so this needs root.
-systemd=/usr/lib/systemd/systemd
-[ -x $systemd ] || systemd=/lib/systemd/systemd
-if [ -z "${GROUPS_OF_TEST:-}" ]; then
-	export GROUPS_OF_TEST=redlock-$$
-	if [ ! -x $systemd ] || ! unshare --mount --cgroup mount -t cgroup2 none /mnt 2>/dev/null; then
-		echo "skipped: needs root, systemd and cgroup2"
-		exit 77
-	fi
-	unshare --mount --cgroup --pid --fork --mount-proc --kill-child "$0" "$@"
-	code=$?
-	unshare --mount --cgroup sh -c "mount -t cgroup2 none /mnt &&
-		find /mnt/$GROUPS_OF_TEST-* -depth -type d -exec rmdir {} +"
-	exit $code
-fi
+"""Runs examples/billing.service under two service managers, which stand for two machines. They run
+in private namespaces, so these tests need root."""
 
-# shellcheck disable=SC1091 # It is sourced by all tests of the examples.
-. "$(dirname "$0")/../support/harness.sh"
+import os
+import pathlib
+import shutil
+import subprocess
 
-# on MACHINE COMMAND...: for systemctl and its like.
-on()
-{
-	machine=$1
-	shift
-	XDG_RUNTIME_DIR=/run/$machine "$@"
-}
+import pytest
 
-start_machine()
-{
-	group=/sys/fs/cgroup/$GROUPS_OF_TEST-$1
-	mkdir -m 700 "/run/$1"
-	mkdir "$group"
-	{
-		echo 0 >"$group/cgroup.procs"
-		XDG_RUNTIME_DIR=/run/$1 exec "$systemd" --user --log-target=console 2>"$dir/$1.log"
-	} &
-	until on "$1" systemctl --user show-environment >/dev/null 2>&1; do
-		sleep 0.1
-	done
-}
+from crontab import child_of
+from processes import Program, read, redlock, until
+from project import COMMAND, ROOT
+from servers import start
 
-# Wait until the program runs on a machine other than $1, and set active to that machine.
-await_other()
-{
-	tries=600
-	while active=$(cat /run/active) && [ "$active" = "$1" ] && [ $tries -gt 0 ]; do
-		sleep 0.1
-		tries=$((tries - 1))
-	done
-}
+SYSTEMD = shutil.which("systemd", path="/usr/lib/systemd:/lib/systemd")
+CGROUP = f"redlock-{os.getpid()}"
+UNSHARE = ["unshare", "--mount", "--cgroup"]
+MACHINES = "first", "second"
 
-start_cluster 3
+# The first process in the namespaces. The kernel kills all others when it exits.
+INIT = f"""
 mount -t tmpfs none /run
 mount -t cgroup2 none /sys/fs/cgroup
 mount -t tmpfs none /usr/local/bin
-# systemd --user looks for the first folder, to see that the machine runs under systemd.
+ln -s '{COMMAND}' /usr/local/bin/redlock
+# systemd --user looks for the first directory, to see that the machine runs under systemd.
 mkdir -p /run/systemd/system /run/units/billing.service.d
-ln -s "$(realpath "$redlock")" /usr/local/bin/redlock
-# The kernel drops the lock of a file when the last process of the program is dead.
-cat >/usr/local/bin/billing <<'END'
-#!/bin/sh
+cp '{ROOT}/examples/billing.service' /run/units
+cat >/run/units/billing.service.d/nodes.conf <<END
+[Service]
+EnvironmentFile=
+Environment=REDLOCK_NODES=$REDLOCK_NODES
+END
+export SYSTEMD_UNIT_PATH=/run/units:/usr/lib/systemd/user
+for machine in {" ".join(MACHINES)}; do
+    mkdir -m 700 /run/$machine
+    mkdir /sys/fs/cgroup/{CGROUP}-$machine
+    (
+        echo 0 >/sys/fs/cgroup/{CGROUP}-$machine/cgroup.procs
+        XDG_RUNTIME_DIR=/run/$machine exec {SYSTEMD} --user --log-target=console >&2
+    ) &
+done
+echo started
+wait
+"""
+# The kernel drops the file lock when the last process of the program has exited.
+BILLING = """#!/bin/sh
 exec 9>>/run/running
 flock -n 9 || echo "$XDG_RUNTIME_DIR" >>/run/two
 sleep 1000 &
@@ -68,62 +53,101 @@ trap 'echo $! >/run/reloaded' HUP
 basename "$XDG_RUNTIME_DIR" >/run/active.new
 mv /run/active.new /run/active
 while kill -0 $!; do wait; done
-END
-chmod +x /usr/local/bin/billing
-cp "$(dirname "$0")/../../examples/billing.service" /run/units
-printf '[Service]\nEnvironmentFile=\nEnvironment=REDLOCK_NODES=%s\n' "$REDLOCK_NODES" \
-	>/run/units/billing.service.d/nodes.conf
-export SYSTEMD_UNIT_PATH=/run/units:/usr/lib/systemd/user
-unset DBUS_SESSION_BUS_ADDRESS
-: >/run/active
-
-start_machine first
-start_machine second
-on first systemctl --user start billing
-on second systemctl --user start billing
-await_other ""
-claim "one machine runs the program" -n "$active"
-
-on "$active" systemctl --user reload billing
-timeout 30 sh -c 'until [ -s /run/reloaded ]; do sleep 0.1; done'
-claim "a reload reaches the program, and spares its worker" -e "/proc/$(cat /run/reloaded || echo none)/cwd"
-
-before=$active
-on "$before" systemctl --user kill --kill-who=all --signal=KILL billing
-await_other "$before"
-claim "the service is killed: the other machine takes over" "$active" != "$before"
-
-before=$active
-on "$before" systemctl --user kill --kill-who=main --signal=STOP billing
-await_other "$before"
-claim "the lease is not renewed: the other machine takes over" "$active" != "$before"
-on "$before" systemctl --user kill --kill-who=main --signal=CONT billing
-
-before=$active
-on "$before" systemctl --user stop billing
-claim "a stop is no failure" "$(on "$before" systemctl --user is-failed billing)" = inactive
-await_other "$before"
-claim "the service is stopped: the other machine takes over" "$active" != "$before"
-claim "there were never two at once" ! -e /run/two
-
-# A program that tells when it is ready, and looks whether the watchdog is its own.
-cat >/usr/local/bin/ready <<'END'
-#!/bin/sh
+"""
+READY = """#!/bin/sh
 [ "$WATCHDOG_PID" = $$ ] && systemd-notify --ready
 exec sleep 1000
-END
-chmod +x /usr/local/bin/ready
-on first systemd-run --quiet --user --unit ready -p Type=notify -p NotifyAccess=all -p WatchdogSec=60 \
-	-p TimeoutStartSec=30 -E REDLOCK_NODES redlock run ready -- ready
-claim "the program tells that it is ready" "$(on first systemctl --user is-active ready)" = active
-on first systemctl --user stop ready
+"""
 
-# Without a command: the unit is active when the lock is held.
-on first systemd-run --quiet --user --unit held -p Type=notify -E REDLOCK_NODES redlock run held
-claim "a lock as a unit" "$(on first systemctl --user is-active held)" = active
-"$redlock" run -n held -- true 2>/dev/null
-claim "which holds the lock" $? -eq 75
-on first systemctl --user stop held
-"$redlock" run -n held -- true
-claim "until it is stopped" $? -eq 0
-finish
+
+class Machines:
+    def __init__(self, init_pid):
+        self.root = pathlib.Path(f"/proc/{init_pid}/root")
+        self.nsenter = ["nsenter", f"--target={init_pid}", "--mount", "--pid", "--cgroup"]
+        for machine in MACHINES:
+            until(lambda: self.systemctl(machine, "show-environment"))
+
+    def install(self, name, script):
+        path = self.root / "usr/local/bin" / name
+        path.write_text(script)
+        path.chmod(0o755)
+
+    def run(self, machine, command):
+        program = Program(*self.nsenter, "env", f"XDG_RUNTIME_DIR=/run/{machine}", *command.split())
+        return program.wait().out.strip()
+
+    def systemctl(self, machine, arguments):
+        return self.run(machine, f"systemctl --user {arguments}")
+
+    def next_active(self, previous=""):
+        """Waits until the program runs on a machine other than @previous, and returns it."""
+        until(lambda: read(self.root / "run/active").strip() != previous)
+        return read(self.root / "run/active").strip()
+
+
+def with_cgroups(script):
+    """Runs a script with the cgroup tree at /mnt, and returns whether it succeeded."""
+    return subprocess.call([*UNSHARE, "sh", "-ec", f"mount -t cgroup2 none /mnt; {script}"]) == 0
+
+
+@pytest.fixture
+def machines(nodes, monkeypatch):
+    if not SYSTEMD or not with_cgroups("true"):
+        pytest.skip("needs root, systemd and cgroup2")
+    monkeypatch.delenv("DBUS_SESSION_BUS_ADDRESS", raising=False)
+    command = [*UNSHARE, "--pid", "--fork", "--mount-proc", "--kill-child", "sh", "-ec", INIT]
+    unshare = start(command, stdout=subprocess.PIPE)
+    try:
+        assert unshare.stdout.readline()
+        yield Machines(child_of(unshare.pid))
+    finally:
+        unshare.kill()
+        unshare.communicate()
+        # A cgroup can be removed only after its processes have exited.
+        until(lambda: with_cgroups(f"find /mnt -path '/mnt/{CGROUP}-*' -type d -delete"))
+
+
+@pytest.fixture
+def active(machines):
+    """Starts the service on both machines. Returns the machine that runs the program."""
+    machines.install("billing", BILLING)
+    for machine in MACHINES:
+        machines.systemctl(machine, "start billing")
+    yield machines.next_active()
+    assert not (machines.root / "run/two").exists(), "the program ran on both machines at once"
+
+
+def test_a_reload_reaches_the_program_and_spares_its_worker(machines, active):
+    machines.systemctl(active, "reload billing")
+    worker = int(until(lambda: read(machines.root / "run/reloaded")))
+    assert (machines.root / f"proc/{worker}/cwd").exists()
+
+
+def test_the_other_machine_takes_over_from_a_killed_frozen_or_stopped_service(machines, active):
+    machines.systemctl(active, "kill --kill-who=all --signal=KILL billing")
+
+    frozen = machines.next_active(active)
+    machines.systemctl(frozen, "kill --kill-who=main --signal=STOP billing")
+    stopped = machines.next_active(frozen)
+    machines.systemctl(frozen, "kill --kill-who=main --signal=CONT billing")
+
+    machines.systemctl(stopped, "stop billing")
+    assert machines.systemctl(stopped, "is-failed billing") == "inactive"
+    assert machines.next_active(stopped) == frozen
+
+
+def test_the_program_owns_the_watchdog_and_can_report_that_it_is_ready(machines):
+    machines.install("ready", READY)
+    machines.run("first", """
+        systemd-run --quiet --user --unit ready -p Type=notify -p NotifyAccess=all -p WatchdogSec=60
+        -p TimeoutStartSec=30 -E REDLOCK_NODES redlock run ready -- ready""")
+    assert machines.systemctl("first", "is-active ready") == "active"
+
+
+def test_a_unit_without_a_command_holds_the_lock_while_it_is_active(machines):
+    machines.run("first", """
+        systemd-run --quiet --user --unit held -p Type=notify -E REDLOCK_NODES redlock run held""")
+    assert machines.systemctl("first", "is-active held") == "active"
+    assert redlock("run -n held -- true").code == 75
+    machines.systemctl("first", "stop held")
+    assert redlock("run -n held -- true").code == 0

@@ -2,8 +2,8 @@
 """Other libraries and ours take one lock on five masters, hundreds of times: no two hold it at
 once, each gets its share, and nothing is left behind. The judge of the soak reads their journals.
 
-usage: check_libraries.py BUILD --with KIND[,KIND] [--we MODE[,MODE]] [--grants N] [--each N]
-                          [--think MS] [--hold MS]
+usage: compete.py BUILD --with KIND[,KIND] [--we MODE[,MODE]] [--grants N] [--each N]
+                  [--think MS] [--hold MS]
 
 A KIND is redsync, redis-py or node-redis. A MODE is line, pauses, fence, or node, which is our
 package for Node.js. Each name in these lists starts one process. The run continues until there were
@@ -144,4 +144,5 @@ def main():
     sys.exit(1 if found else 0)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,25 +1,24 @@
-#!/usr/bin/env python3
 """Clients that are not here take and give back a lock in their own words, on all of five masters:
 who was first has it, in our case with the key format that docs/protocol.md names for them.
-
-usage: check_wire_commands.py REDLOCK
 
 Their words are those of their sources. What a quorum of masters does for them is not looked at:
 each master has to answer as they expect it to.
 """
 
-import os
-import subprocess
-import sys
-import time
+import pytest
 
-from servers import INCARNATION, NODES, ServerError, program, volatile_servers
+import project
+from processes import redlock, until
+from servers import INCARNATION, NODES, ServerError, count, program
 
-SKIP = 77
+pytestmark = [
+    pytest.mark.skipif(not project.has("cli"), reason="needs the redlock command"),
+    pytest.mark.skipif(not program(), reason="needs redis-server"),
+]
+
 NAME = "wire:42"
 TTL = "10000"
 HELD = 75
-PATIENCE_S = 20
 
 # How keys are taken and given back. KEY, VALUE and TTL are put in their places.
 SET = ("SET", "KEY", "VALUE", "NX", "PX", TTL)
@@ -80,78 +79,36 @@ CLIENTS = {
 }
 
 
-class Lock:
-    """Ours."""
-
-    def __init__(self, tool, servers, key_format):
-        urls = ",".join(map(servers.url, range(NODES)))
-        self.env = {**os.environ, "REDLOCK_NODES": urls}
-        self.tool, self.format = tool, ["--key-format", key_format, "--node-timeout", "5s"]
-
-    def run(self, verb, *words):
-        command = [self.tool, verb, *self.format, *words]
-        done = subprocess.run(command, env=self.env, check=False, capture_output=True, text=True)
-        return done.returncode, done.stdout.strip()
-
-    def take(self, servers, key):
-        """Returns the token when all nodes have the key: the tool ends when a majority has it."""
-        code, token = self.run("lock", "-n", NAME)
-        end = time.monotonic() + PATIENCE_S
-        while code == 0 and not all(servers.ask(node, "EXISTS", key) for node in range(NODES)):
-            if time.monotonic() > end:
-                return None
-            time.sleep(0.01)
-        return token if code == 0 else None
+def succeeds(server, command):
+    try:
+        return server.ask(*command) in ("OK", 1)
+    except ServerError:
+        return False
 
 
-def everywhere(servers, words, key, value, wanted):
-    """Does its client take every answer for a success, or none?"""
-    places = {"KEY": key, "VALUE": value}
-    for node in range(NODES):
-        try:
-            answer = servers.ask(node, *(places.get(word, word) for word in words))
-        except ServerError:
-            answer = None
-        if (answer in ("OK", 1)) != wanted:
-            return False
-    return True
-
-
-def faults(tool, servers, client):
-    """What is not as it should be, in words."""
+@pytest.mark.parametrize("client", CLIENTS)
+def test_whoever_is_first_has_the_lock(client, new_servers, monkeypatch):
     key_format, value, acquire, release = CLIENTS[client]
-    key, ours = key_format.replace("%s", NAME), Lock(tool, servers, key_format)
-    if not everywhere(servers, acquire, key, value, True):
-        yield "cannot take it though it is free"
-    if ours.run("lock", "-n", NAME)[0] != HELD:
-        yield "does not keep us out"
-    if not everywhere(servers, release, key, value, True):
-        yield "cannot give it back after we tried"
-    token = ours.take(servers, key)
-    if token is None:
-        yield "has given it back, and we do not get it"
-    if not everywhere(servers, acquire, key, value, False):
-        yield "is not kept out by us"
-    if not everywhere(servers, release, key, value, False):
-        yield "takes ours away"
-    if ours.run("unlock", NAME, token or "")[0] != 0:
-        yield "keeps us from giving it back"
+    key, servers = key_format % NAME, new_servers(NODES)
+    monkeypatch.setenv("REDLOCK_NODES", ",".join(server.url for server in servers))
+    for server in servers:
+        server.vote_at_once(key_format % INCARNATION)
 
+    def ours(verb, *arguments):
+        return redlock(f"{verb} --key-format {key_format} --node-timeout 5s", NAME, *arguments)
 
-def main():
-    tool = os.path.abspath(sys.argv[1])
-    if not program():
-        print("skipped: there is no redis-server")
-        sys.exit(SKIP)
-    found = 0
-    with volatile_servers() as servers:
-        for key_format in {client[0] for client in CLIENTS.values()}:
-            servers.make_old(key_format.replace("%s", INCARNATION))
-        for client in CLIENTS:
-            told = list(faults(tool, servers, client))
-            found += len(told)
-            print(f"{client}: {'; '.join(told) or 'as the papers say'}")
-    sys.exit(1 if found else 0)
+    def theirs(template):
+        """On how many nodes the other client's command succeeds."""
+        command = [{"KEY": key, "VALUE": value}.get(each, each) for each in template]
+        return sum(succeeds(server, command) for server in servers)
 
+    assert theirs(acquire) == NODES
+    assert ours("lock -n").code == HELD
+    assert theirs(release) == NODES
 
-main()
+    lock = ours("lock -n")
+    assert lock.code == 0
+    until(lambda: count(servers, key) == NODES)  # The command waits only for a quorum.
+    assert theirs(acquire) == 0
+    assert theirs(release) == 0
+    assert ours("unlock", lock.out.strip()).code == 0

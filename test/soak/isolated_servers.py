@@ -1,6 +1,7 @@
 """Servers in network namespaces of their own, or in containers, so that their network can fail
 too. The namespaces need root."""
 
+import ctypes
 import os
 import shutil
 import time
@@ -10,6 +11,7 @@ from servers import NODES, Connection, Servers, run, start
 PORT = 6379
 CHAIN = "inet chaos input"
 NETWORK = "libredlock-nodes"
+CLONE_NEWNET = 0x40000000
 
 
 class Namespaces(Servers):
@@ -84,6 +86,14 @@ class Namespaces(Servers):
 
     def reset(self, node):
         run("ss", "-K", "dst", self.address(node)[0], check=False)
+
+
+def local_servers(room, clock):
+    """Returns Namespaces if this machine allows it, and otherwise Servers on loopback. In the first
+    case the calling thread, and everything that it starts later, is in a new network namespace."""
+    tools = all(map(shutil.which, ("ip", "nft", "nsenter", "ss")))
+    isolated = tools and ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
+    return (Namespaces if isolated else Servers)(room, clock)
 
 
 class Containers(Servers):

@@ -30,31 +30,12 @@ if have_go
   )
 endif
 
-# What is planted has to be noticed; else a clean run says nothing. `./dev soak` runs longer.
-chaos_runs = {
-  'clean': ['20s'],
-  'other languages': ['20s', '--with', 'go,node,python'],
-  'overstayed lease': ['12s', '--plant', 'overstay'],
-  'mutant of the library': ['60s', '--plant', 'QUORUM_LESS_ONE'],
-}
-test('soak judge', python, suite: 'soak', args: files('check_judge.py'))
-if find_program('setpriv', required: false).found()
-  test('soak faults', python, suite: 'soak', is_parallel: false,
-    args: [files('check_faults.py'), meson.project_build_root()],
-    depends: chaos_programs)
-  foreach name, arguments : chaos_runs
-    test('soak ' + name, python, suite: 'soak', is_parallel: false,
-      args: [files('soak.py')] + arguments + ['--seed', '1', '--build', meson.project_build_root(),
-        '--out', meson.project_build_root() / 'soak/test-' + arguments[-1]],
-      depends: chaos_programs + nodejs_package)
-  endforeach
-  # From three servers to five others; and without the step between, which must not go well.
-  if have_cli
-    foreach name, arguments : {'migration': [], 'migration in one step': ['--plant']}
-      test('soak ' + name, python, suite: 'soak', is_parallel: false,
-        args: [files('check_migration.py'), meson.project_build_root()] + arguments,
-        env: python_env,
-        depends: [chaos_client, redlock_tool, redlock_lib])
-    endforeach
+have_setpriv = find_program('setpriv', required: false).found()
+foreach name : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
+  starts_servers = name != 'judge'
+  if have_setpriv or not starts_servers
+    test('soak ' + name, pytest, suite: 'soak', args: files('test_' + name + '.py'),
+      env: pytest_env, is_parallel: not starts_servers, timeout: 120,
+      depends: [chaos_programs, nodejs_package, get_variable('redlock_tool', [])])
   endif
-endif
+endforeach

@@ -17,7 +17,6 @@ import os
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 
@@ -25,8 +24,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import faults  # noqa: E402
 import fault_plan  # noqa: E402
 import report  # noqa: E402
-from isolated_servers import Compose, Namespaces  # noqa: E402
-from servers import Servers, program  # noqa: E402
+from isolated_servers import Compose, local_servers  # noqa: E402
+from servers import program  # noqa: E402
 from runner import CLIENTS, Runner  # noqa: E402
 
 UNITS = {"s": 1, "m": 60, "h": 3600, "": 1}
@@ -86,7 +85,6 @@ def arguments():
     parser.add_argument("--with", type=lambda text: text.split(","), default=[], dest="languages")
     parser.add_argument("--build", type=pathlib.Path, required=True)
     parser.add_argument("--room", help="where the containers have their rooms")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if not set(options.languages) <= {"go", "node", "python"}:
         parser.error("--with has go, node and python")
@@ -100,21 +98,6 @@ def arguments():
     return options
 
 
-def enter_namespace(options):
-    """Start anew in a network namespace, if that may be had."""
-    tools = all(shutil.which(tool) for tool in ("ip", "nft", "nsenter", "ss"))
-    if options.room or options.inside or not tools:
-        return
-    if subprocess.run(["unshare", "-n", "true"], capture_output=True, check=False).returncode == 0:
-        os.execvp("unshare", ["unshare", "-n", sys.executable, *sys.argv, "--inside"])
-
-
-def ground_of(options, room):
-    if options.room:
-        return Compose(room)
-    return (Namespaces if options.inside else Servers)(room, options.programs["clock"])
-
-
 def choose_kinds(options, ground):
     if options.only:
         return options.only
@@ -126,7 +109,7 @@ def choose_kinds(options, ground):
 
 def play(options, room):
     """The verdict, and the conditions of the run."""
-    ground = ground_of(options, room)
+    ground = Compose(room) if options.room else local_servers(room, options.programs["clock"])
     runner = Runner(options, ground, room)
     make = fault_plan.majority if options.scenario == "majority" else fault_plan.minority
     events = make(options.seed, options.duration, choose_kinds(options, ground), CLIENTS)
@@ -186,7 +169,6 @@ def main():
     if options.ground == "local" and not program():
         print("skipped: there is no redis-server")
         sys.exit(EXIT_SKIPPED)
-    enter_namespace(options)
     options.languages = languages(options)
     make_place(options.out)
     room = options.room or tempfile.mkdtemp(prefix="rl-chaos-", dir="/tmp")

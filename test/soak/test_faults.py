@@ -1,23 +1,23 @@
-#!/usr/bin/env python3
 """Does each fault do what it says? Seen from a connection such as the clients have.
 
-usage: check_faults.py BUILD [--room ROOM]     with ROOM: in the containers, see isolated_servers.py
+If CHAOS_ROOM is set, the servers are the containers of ./dev soak: see isolated_servers.py.
 """
 
-import argparse
+import ctypes
 import os
-import pathlib
-import sys
 import tempfile
 import threading
 import time
 import types
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import faults  # noqa: E402
-from client_processes import Journal  # noqa: E402
-from servers import Connection, Proxy, ServerError, program  # noqa: E402
-from soak import EXIT_SKIPPED, enter_namespace, ground_of, programs  # noqa: E402
+import pytest
+
+import faults
+from client_processes import Journal
+from isolated_servers import CLONE_NEWNET, Compose, local_servers
+from project import BUILD
+from servers import Connection, Proxy, ServerError, program
+from soak import programs
 
 NODE = 2
 DEAF_S = 0.4  # So long silence is waited for, where it is expected.
@@ -74,13 +74,9 @@ class Trial:
             time.sleep(0.05)
 
 
-def equal(found, expected):
-    assert found == expected, f"{found!r} instead of {expected!r}"
-
-
 def is_gone(trial):
     assert reach(trial.runner.entrance) in ("refused", "broken")
-    equal(trial.says("PING"), "broken")
+    assert trial.says("PING") == "broken"
 
 
 def is_away(trial):
@@ -92,28 +88,28 @@ def is_away(trial):
 
 def is_silent(trial):
     trial.line.socket.settimeout(DEAF_S)
-    equal(trial.says("SET", trial.late, 1), "silence")
+    assert trial.says("SET", trial.late, 1) == "silence"
 
 
 def hears_nothing(trial):
     is_silent(trial)
-    equal(trial.ask("GET", trial.late), None)
+    assert trial.ask("GET", trial.late) is None
 
 
 def is_not_heard(trial):
     is_silent(trial)
-    equal(trial.ask("GET", trial.late), "1")
+    assert trial.ask("GET", trial.late) == "1"
 
 
 def is_broken(trial):
-    equal(trial.says("PING"), "broken")
-    equal(trial.ask("GET", "before"), "1")
+    assert trial.says("PING") == "broken"
+    assert trial.ask("GET", "before") == "1"
 
 
 def is_slow(trial):
     with Connection(("127.0.0.1", trial.runner.proxy.ports[NODE])) as line:
         begin = time.monotonic()
-        equal(line.ask("PING"), "PONG")
+        assert line.ask("PING") == "PONG"
         assert time.monotonic() - begin > 0.05
 
 
@@ -127,7 +123,10 @@ def is_ahead_by(ahead_s):
 
 
 def answers(expected, *command):
-    return lambda trial: equal(trial.says(*command), expected)
+    def check(trial):
+        assert trial.says(*command) == expected
+
+    return check
 
 
 EXPECTED = {
@@ -153,7 +152,35 @@ EXPECTED = {
 }
 
 
-def try_loading(runner):
+@pytest.fixture(scope="module")
+def ground():
+    if room := os.environ.get("CHAOS_ROOM"):
+        with Compose(room) as servers:
+            yield servers
+        return
+    if not program():
+        pytest.skip("needs redis-server")
+    with (
+        open("/proc/self/ns/net", "rb") as original_network,
+        tempfile.TemporaryDirectory(prefix="rl-chaos-", dir="/tmp") as room,
+        local_servers(room, programs(BUILD)["clock"]) as servers,
+    ):
+        yield servers
+        ctypes.CDLL(None).setns(original_network.fileno(), CLONE_NEWNET)
+
+
+@pytest.fixture
+def runner(ground):
+    """The parts of runner.Runner that faults use, and the address that a client connects to."""
+    proxy = Proxy(programs(BUILD)["proxy"], ground)
+    entrance = ("127.0.0.1", proxy.ports[NODE]) if ground.missing else ground.address(NODE)
+    yield types.SimpleNamespace(
+        ground=ground, proxy=proxy, journal=Journal(os.devnull), guard=True, entrance=entrance
+    )
+    proxy.end()
+
+
+def test_a_node_answers_loading_and_keeps_its_data(runner):
     """It lasts as long as injecting it."""
     thread = threading.Thread(target=faults.KINDS["LOADING"][0], args=(runner, NODE))
     said = set()
@@ -163,41 +190,17 @@ def try_loading(runner):
         with Connection(runner.entrance, 15) as line:
             said.add(outcome(line, "SET", "x", 1))
     thread.join()
-    assert "LOADING" in said, f"it said {said}"
-    equal(runner.ground.ask(NODE, "GET", "before"), "1")
+    assert "LOADING" in said
+    assert runner.ground.ask(NODE, "GET", "before") == "1"
 
 
-def try_all(ground, proxy):
-    entrance = ("127.0.0.1", proxy.ports[NODE]) if ground.missing else ground.address(NODE)
-    journal = Journal(os.devnull)
-    runner = types.SimpleNamespace(
-        ground=ground, proxy=proxy, journal=journal, guard=True, entrance=entrance
-    )
-    for kind in faults.kinds_on(ground):
-        if kind == "LOADING":
-            try_loading(runner)
-        else:
-            trial = Trial(runner, kind)
-            trial.run(EXPECTED[kind])
-            kept = trial.ask("GET", "before") == "1"
-            equal(kept, kind not in ("FLUSHALL", "kill and lose the data"))
-        print(f"ok: {kind}", flush=True)
-
-
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--room")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
-    options = parser.parse_args()
-    options.programs = programs(options.build)
-    if not options.room and not program():
-        print("skipped: there is no redis-server")
-        sys.exit(EXIT_SKIPPED)
-    enter_namespace(options)
-    with tempfile.TemporaryDirectory(prefix="rl-chaos-", dir="/tmp") as room:
-        with ground_of(options, options.room or room) as ground:
-            try_all(ground, Proxy(options.programs["proxy"], ground))
-
-
-main()
+@pytest.mark.parametrize("kind", [kind for kind in faults.KINDS if kind != "LOADING"])
+def test_a_fault_takes_effect_and_is_undone(runner, kind):
+    if kind in faults.NEEDS_ROOT and runner.ground.missing:
+        pytest.skip("needs root, ip, nft, nsenter and ss")
+    if kind in faults.WITHOUT_ROOT:
+        runner.entrance = "127.0.0.1", runner.proxy.ports[NODE]
+    trial = Trial(runner, kind)
+    trial.run(EXPECTED[kind])
+    kept = trial.ask("GET", "before") == "1"
+    assert kept == (kind not in ("FLUSHALL", "kill and lose the data"))

@@ -1,12 +1,6 @@
-#!/usr/bin/env python3
-"""Does the judge see what is wrong, and nothing else? Journals made up for it, a fault in each.
+"""Does the judge see what is wrong, and nothing else? Journals made up for it, a fault in each."""
 
-usage: check_judge.py
-"""
-
-import pathlib
-import sys
-import tempfile
+import pytest
 
 from judge import judge
 
@@ -59,27 +53,17 @@ CASES = {
 }
 
 
-def verdict_on(alice, bob, faults, store, left):
-    with tempfile.TemporaryDirectory() as name:
-        room = pathlib.Path(name)
-        (room / "client0-1.log").write_text(ms(*alice, *BYE))
-        (room / "client1-1.log").write_text(ms(*bob, *BYE))
-        (room / "faults.log").write_text(ms(*CALM[:1], *faults, *CALM[1:]))
-        (room / "store.log").write_text(ms(*store))
-        return judge(room, left)
-
-
-def main():
-    wrong = 0
-    for name, (*journals, expected, excused) in CASES.items():
-        verdict = verdict_on(*journals)
-        found = [text for _, text in verdict["violations"]]
-        good = len(found) == 1 and expected in found[0] if expected else not found
-        good = good and len(verdict["excused"]) == excused
-        wrong += not good
-        said = "ok" if good else f"not ok, {found}, {verdict['excused']}"
-        print(f"{said}: {name}")
-    sys.exit(1 if wrong else 0)
-
-
-main()
+@pytest.mark.parametrize("case", CASES)
+def test_the_judge_finds_what_is_wrong_and_nothing_else(case, place):
+    alice, bob, faults, store, left, expected, excused = CASES[case]
+    (place / "client0-1.log").write_text(ms(*alice, *BYE))
+    (place / "client1-1.log").write_text(ms(*bob, *BYE))
+    (place / "faults.log").write_text(ms(*CALM[:1], *faults, *CALM[1:]))
+    (place / "store.log").write_text(ms(*store))
+    verdict = judge(place, left)
+    found = [text for _, text in verdict["violations"]]
+    if expected:
+        assert len(found) == 1 and expected in found[0]
+    else:
+        assert not found
+    assert len(verdict["excused"]) == excused

@@ -1,16 +1,10 @@
-#!/usr/bin/env python3
-"""A group of clients goes from three servers to five others while it works. Each client has first
-both lists of servers, and then the new one, and changes at a moment of its own: in place, with a
-new start, or with its next command. One of the old servers dies on the way, and one of the new ones
-hangs.
+"""Running clients move from three servers to five others. Each client first uses both lists of
+servers, and then only the new one. They change one after another: in place, by restarting, or with
+their next command. Meanwhile one old server is killed, and one new server is frozen.
 
-Two clients lead: each has one lock from the beginning to the end, which others want, too. One is a
-program in C, the other a command under `redlock run`. The judge of the soak reads what all clients
-write down.
-
-usage: check_migration.py BUILD [--plant]
-
-With --plant some clients leave out the step with both lists, and the judge has to notice.
+Two clients are leaders, which hold a contended lock throughout. One is a C program, and the other
+a command under `redlock run`. The soak test's judge checks the logs of all clients, which are kept
+in BUILD/soak/.
 """
 
 import os
@@ -19,42 +13,46 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
+import pytest
+
 from client_processes import ClientProcesses
+from project import BUILD, COMMAND, has
 from servers import Servers, now_us, program
+
+pytestmark = [
+    pytest.mark.skipif(not has("cli"), reason="needs the redlock command"),
+    pytest.mark.skipif(not program(), reason="needs redis-server"),
+]
 
 HERE = pathlib.Path(__file__).resolve().parent
 OLD, NEW = 3, 5
 MAX_TTL_MS = 2000
-LEASES_OVER_S = 2.1  # The longest TTL, and what clocks may differ.
+LEASES_OVER_S = 2.1  # The longest TTL, plus the clock drift.
 PATIENCE_S = 60
-EXIT_SKIPPED = 77
 
 
-def wait_for(what, is_so, patience_s=PATIENCE_S):
-    end = time.monotonic() + patience_s
-    while not is_so():
-        if time.monotonic() > end:
-            sys.exit(f"not ok - {what}")
+def wait_for(what, condition):
+    end = time.monotonic() + PATIENCE_S
+    while not condition():
+        assert time.monotonic() < end, f"timed out: {what}"
         time.sleep(0.05)
-    print(f"ok - {what}", flush=True)
 
 
 def write_settings(path, nodes):
-    """As an editor does: no program sees half a file."""
+    """Replace the file atomically, so that no program reads half of it."""
     text = f"nodes = {nodes}\nmax-ttl = {MAX_TTL_MS}ms\nttl = {MAX_TTL_MS}ms\n"
     path.with_suffix(".new").write_text(text, encoding="ascii")
     path.with_suffix(".new").rename(path)
 
 
 class Client:
-    """On a machine of its own: it has a settings file."""
+    """A client with its own settings file, as if it ran on a separate machine."""
 
     def __init__(self, clients, name, command, changes):
-        """The command is one for a journal. It changes its nodes "on HUP", "by itself", or "anew";
-        "killed": it has no time to release what it holds."""
+        """@command returns the command line for a log file. @changes is how the client gets new
+        nodes: "on HUP", "by itself", "restarted", or "killed" without releasing its locks."""
         self.clients, self.name, self.command, self.changes = clients, name, command, changes
         self.settings, self.lives = clients.out / f"{name}.conf", 0
         self.process, self.log = "", pathlib.Path()
@@ -68,11 +66,11 @@ class Client:
         self.clients.launch(self.process, self.command(self.log), env=env)
 
     def change(self, nodes):
-        if self.changes == "anew":
+        if self.changes == "restarted":
             self.clients.end([self.process])
         elif self.changes == "killed":
             self.clients.kill(self.process)
-        if self.changes in ("anew", "killed"):
+        if self.changes in ("restarted", "killed"):
             self.launch(nodes)
             return
         write_settings(self.settings, nodes)
@@ -82,7 +80,7 @@ class Client:
             wait_for(f"{self.name} has other servers", lambda: self.count("changed") > before)
 
     def lines(self):
-        """What it has written down: when, which word, and which of its workers."""
+        """Yields the time, the event and the worker of each line in the log."""
         if self.log.exists():
             for line in self.log.read_text(encoding="utf-8").splitlines():
                 at_us, word, worker, *_ = [*line.split(), ""]
@@ -92,7 +90,7 @@ class Client:
         return sum(word == looked_for for _, word, _ in self.lines())
 
     def wins_from(self, since_us):
-        """Has it got a lock that it has asked for since then?"""
+        """Whether the client has both requested and acquired a lock since that time."""
         asked = set()
         for at_us, word, worker in self.lines():
             if word == "try" and at_us > since_us:
@@ -103,11 +101,10 @@ class Client:
 
 
 class Group:
-    def __init__(self, out, build):
-        self.clients, self.tool = ClientProcesses(out, "move:"), build / "cli/redlock"
-        os.environ["REDLOCK_LIBRARY"] = str(build / "lib/libredlock.so.0")
+    def __init__(self, out):
+        self.clients = ClientProcesses(out, "move:")
         options = ["--prefix", self.clients.prefix, "--max-ttl", MAX_TTL_MS]
-        in_c = [build / "test/soak/chaos_client", *options]
+        in_c = [BUILD / "test/soak/chaos_client", *options]
         in_python = [sys.executable, HERE / "client.py", *options]
         shell = HERE / "client.sh"
 
@@ -117,17 +114,17 @@ class Group:
         self.workers = [
             client("c", "on HUP", *in_c, "--seed", 1, "--log"),
             client("python", "on HUP", *in_python, "--seed", 3, "--log"),
-            client("python-anew", "anew", *in_python, "--seed", 4, "--log"),
-            client("shell", "by itself", shell, self.tool, self.clients.prefix),
-            client("shell-anew", "anew", shell, self.tool, self.clients.prefix),
+            client("python-restarted", "restarted", *in_python, "--seed", 4, "--log"),
+            client("shell", "by itself", shell, COMMAND, self.clients.prefix),
+            client("shell-restarted", "restarted", shell, COMMAND, self.clients.prefix),
             client("c-killed", "killed", *in_c, "--seed", 2, "--log"),
         ]
-        chief = [self.tool, "run", f"{self.clients.prefix}chief", "--", shell, "--work", 10**6]
+        chief = [COMMAND, "run", f"{self.clients.prefix}chief", "--", shell, "--work", 10**6]
         self.leaders = [
             client("leader", "on HUP", *in_c, "--lead", "--log"),
             client("chief", "by itself", *chief),
         ]
-        self.tokens = {}  # What their keys have as a value.
+        self.tokens = {}  # The owner token of each leader.
 
     def begin(self, servers):
         nodes = list_of(servers)
@@ -142,7 +139,7 @@ class Group:
             wait_for(f"{worker.name} gets locks", lambda: worker.count("won"))
 
     def change(self, clients, nodes, what):
-        """One after the other: in between, some have these nodes, and some those before."""
+        """Change one client at a time, so that old and new settings are in use together."""
         for client in clients:
             client.change(nodes)
             if client in self.workers:
@@ -153,13 +150,13 @@ class Group:
         for worker in workers:
             wait_for(f"{worker.name} gets locks {what}", lambda: worker.wins_from(now))
 
-    def lead_on(self):
-        """Has each of the leaders one lock, and had it all the time?"""
+    def leaders_kept_their_locks(self):
+        """Whether each leader has held a single lease throughout."""
         return all(leader.count("won") == 1 and not leader.count("release") + leader.count("lost")
                    for leader in self.leaders)
 
     def has_mismatch(self):
-        """Has any client in C been told that its servers do not fit those of others?"""
+        """Whether a C client has reported that other clients use different servers."""
         return any(" mismatch " in log.read_text(encoding="utf-8")
                    for log in self.clients.out.glob("client*.log"))
 
@@ -173,26 +170,58 @@ class Group:
     def key(self, leader):
         return f"{self.clients.prefix}{leader.name}"
 
+    def violations(self, servers):
+        """Stop the clients, and return what the judge finds."""
+        self.clients.journal.say("end")
+        self.clients.end()
+        return self.clients.verdict(servers)["violations"]
+
 
 def list_of(servers):
     return ", ".join(map(servers.url, servers.nodes))
 
 
-def serve_out(group, new):
-    """New servers do not vote until a lease is over that they could have forgotten. They count from
-    the first client that asks."""
+def wait_for_restart_guard(group, new):
+    """New servers do not vote until any lease that they could have forgotten has expired. That
+    period starts when the first client contacts them."""
     settings = group.clients.out / "status.conf"
     write_settings(settings, list_of(new))
     env = dict(os.environ, REDLOCK_CONFIG=str(settings))
 
     def can_vote():
-        status = [group.tool, "status"]
+        status = [COMMAND, "status"]
         return subprocess.run(status, env=env, capture_output=True, check=False).returncode == 0
 
     wait_for("the new servers can vote", can_vote)
 
 
-def move(group, old, new):
+@pytest.fixture
+def old(place):
+    with Servers(place / "old", durable=False, count=OLD) as servers:
+        servers.make_old()
+        yield servers
+
+
+@pytest.fixture
+def new(place):
+    with Servers(place / "new", durable=False, count=NEW) as servers:
+        yield servers
+
+
+@pytest.fixture
+def group(old, new, request):
+    """The clients at work on the old servers, once the new servers can vote."""
+    out = BUILD / "soak" / request.node.name
+    shutil.rmtree(out, ignore_errors=True)
+    out.mkdir(parents=True)
+    group = Group(out)
+    request.addfinalizer(group.clients.down)
+    group.begin(old)
+    wait_for_restart_guard(group, new)
+    return group
+
+
+def test_a_move_through_both_lists_is_safe(group, old, new):
     both = f"{list_of(old)} | {list_of(new)}"
     old.kill(0)
     new.pause(NEW - 1)
@@ -208,51 +237,14 @@ def move(group, old, new):
     new.unpause(NEW - 1)
     group.work(group.workers, "while the old servers are gone")
     time.sleep(LEASES_OVER_S)
-    wait_for("the leaders have led all the time", group.lead_on, 0)
-    wait_for("nobody is told that its servers do not fit", lambda: not group.has_mismatch(), 0)
+    assert group.leaders_kept_their_locks()
+    assert not group.has_mismatch()
+    assert not group.violations(new)
 
 
-def leave_out_the_middle(group, old, new):
+def test_a_move_in_one_step_gives_two_holders(group, old, new):
     """One server is in both lists, and a majority of each does without it."""
     nodes = ", ".join([old.url(OLD - 1), new.url(0), new.url(1)])
     group.change(group.workers[-2:], nodes, "from a list that does not fit")
-    wait_for("the library says so", group.has_mismatch)
-
-
-def play(out, build, room, plant):
-    group = Group(out, build)
-    old = Servers(f"{room}/old", durable=False, count=OLD)
-    new = Servers(f"{room}/new", durable=False, count=NEW)
-    try:
-        with old, new:
-            old.make_old()
-            group.begin(old)
-            serve_out(group, new)
-            (leave_out_the_middle if plant else move)(group, old, new)
-            group.clients.journal.say("end")
-            group.clients.end()
-            return group.clients.verdict(new)
-    finally:
-        group.clients.down()
-
-
-def main():
-    build, plant = pathlib.Path(sys.argv[1]).resolve(), "--plant" in sys.argv
-    if not program():
-        print("skipped: there is no redis-server")
-        sys.exit(EXIT_SKIPPED)
-    out = build / ("soak/test-move-planted" if plant else "soak/test-move")
-    shutil.rmtree(out, ignore_errors=True)
-    out.mkdir(parents=True)
-    with tempfile.TemporaryDirectory(prefix="rl-move-", dir="/tmp") as room:
-        verdict = play(out, build, room, plant)
-    violations = verdict["violations"]
-    for at_s, text in violations[:20]:
-        print(f"{'planted' if plant else 'not ok'} - {at_s:.3f} s: {text}")
-    print(f"{verdict['grants']} grants, {len(violations)} violations in {verdict['seconds']:.1f} s")
-    overlaps = [text for _, text in violations if text.endswith("at once")]
-    sys.exit(0 if (overlaps if plant else not violations) else 1)
-
-
-if __name__ == "__main__":
-    main()
+    wait_for("the library reports the mismatch", group.has_mismatch)
+    assert any(text.endswith("at once") for _, text in group.violations(new))
