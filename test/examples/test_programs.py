@@ -7,8 +7,9 @@ import pytest
 
 import project
 from example_support import example, has_waiter, is_held, lines, stop, wait_for_output
-from processes import hold, until
+from processes import PATIENCE_S, hold, until
 
+THREADS_WAIT_S = 30  # WAIT_MS in threads.c.
 needs_cpp = pytest.mark.skipif(not project.compiler("cpp"), reason="needs a C++ compiler")
 
 
@@ -64,8 +65,7 @@ def test_nightly_reports_another_holder(nodes):
 
 @needs_cpp
 def test_nightly_stops_when_its_lock_is_lost(nodes):
-    nightly = example("nightly", "1000000")
-    until(lambda: is_held("nightly-report"))
+    nightly = wait_for_output(example("nightly", "1000000"), "^step ")
     stop(nodes)
     assert nightly.wait().code == 79 and lines(nightly.err, "was lost") == 1
 
@@ -87,7 +87,8 @@ def test_all_threads_fail_with_a_reason_when_the_nodes_stop(nodes, urls, monkeyp
     threads = example("threads", *urls)
     until(lambda: is_held("reports"))
     stop(nodes)
-    assert threads.wait().code == 1 and lines(threads.out, ": done") == 0
+    threads.process.wait(THREADS_WAIT_S + PATIENCE_S)
+    assert threads.code == 1 and lines(threads.out, ": done") == 0
     assert lines(threads.err, "stopped, the lock is lost") == 1
     assert lines(threads.err, "too few nodes can vote .*unreachable") >= 1
 
@@ -99,7 +100,7 @@ def test_a_seller_that_is_paused_beyond_its_lease_sells_nothing(nodes, urls, mon
     monkeypatch.setenv("THINK_MS", "2000")
     paused = example("oversell", shop, "sell", *urls)
     monkeypatch.delenv("THINK_MS")
-    until(lambda: is_held("shop"))
+    until(lambda: is_held("shop") and " cmd=get " in nodes[0].ask("CLIENT", "LIST"))
     paused.process.send_signal(signal.SIGSTOP)
     assert example("oversell", shop, "sell", *urls).wait().code == 0
     paused.process.send_signal(signal.SIGCONT)
