@@ -461,7 +461,7 @@ def test_each_that_waits_in_python_has_its_turn():
 
 def test_etcd_is_delayed_on_every_link(testbed: Testbed) -> None:
     if why := compare_etcd.obstacle(testbed):
-        pytest.skip(why)
+        pytest.skip(f"etcd is left out: {why}")
     # With this variable, etcd would refuse to start.
     said = bench("peers", "--quick", "--seconds", "0.3", "--in-flight", "2", ETCD_NAME="other")
     assert compare_etcd.HEADING in documented(said) and "etcd had" not in said.stderr
@@ -477,7 +477,7 @@ def test_etcd_is_not_compared_with_given_nodes(testbed: Testbed) -> None:
 
 def test_a_broken_etcd_is_left_out_with_a_reason(testbed, place):
     if why := compare_etcd.obstacle(testbed):
-        pytest.skip(why)
+        pytest.skip(f"etcd is left out: {why}")
     (place / "etcd").write_text("#!/bin/sh\necho the disk is full; exit 1\n")
     (place / "etcd").chmod(0o755)
     said = bench("report", "etcd", "--quick", PATH=f"{place}:{os.environ['PATH']}")
