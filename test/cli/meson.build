@@ -1,7 +1,10 @@
 # The command as its users run it: the built program, servers, shells and terminals. The programs in C
 # alone look inside.
-foreach theme : have_cli ? ['args', 'deadlines', 'guardian_control', 'majority', 'node_list',
-    'once_wait', 'output', 'process'] : []
+if not have_cli
+  subdir_done()
+endif
+
+foreach theme : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
   test('cli ' + theme,
     executable('test_cli_' + theme, 'test_' + theme + '.c',
       link_with: cli_parts,

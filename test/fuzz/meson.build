@@ -1,12 +1,9 @@
 # Any bytes at all. Each target is built twice: as a test over its corpus, with any compiler, and, with
 # clang, on libFuzzer, along with a library that tells the fuzzer where it has been.
-fuzz_targets = {
-  'reply': files('fuzz_reply.c'),
-  'session': files('fuzz_session.c', 'session_server.c'),
-  'settings': files('fuzz_settings.c'),
-  'url': files('fuzz_url.c'),
-  'witness': files('fuzz_witness.c'),
-}
+fuzz_targets = {}
+foreach name : run_command(list_tests, 'fuzz_', '.c', check: true).stdout().split()
+  fuzz_targets += {name: ['fuzz_' + name + '.c', name == 'session' ? 'session_server.c' : []]}
+endforeach
 
 foreach name, sources : fuzz_targets
   test('fuzz corpus ' + name,

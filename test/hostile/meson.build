@@ -7,7 +7,7 @@ hostile_fakes = static_library('hostile_fakes', 'fixture.c', 'fake_server.c', 's
 # Those that listen look at what the driver tells the core, in a program that has the library in it.
 listening = ['notifications', 'subscribe']
 
-foreach theme : listening + ['liars', 'locale', 'logins', 'replies', 'queue', 'unsolicited']
+foreach theme : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
   test('hostile ' + theme,
     executable('test_hostile_' + theme, 'test_' + theme + '.c',
       include_directories: include_directories('../live'),

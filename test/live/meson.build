@@ -55,19 +55,7 @@ needs = {
     'c_args': '-DOPERATIONS_MD="@0@"'.format(root / 'docs/operations.md')},
 }
 
-foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'closed_streams',
-    'commands_vs_sim', 'completions', 'credentials', 'data_loss_signs', 'drain', 'durable_servers',
-    'early_votes', 'find_clients', 'fork', 'free_and_close', 'full_socket', 'health', 'hiredis',
-    'error_texts', 'groups', 'history_vs_sim', 'idle_connections', 'inspect',
-    'invalid_options', 'lease_end', 'lock_names', 'login', 'memory', 'mismatch', 'misuse', 'mutex',
-    'mutex_detach', 'mutex_lease', 'mutex_new_and_free', 'mutex_out_of_memory', 'mutex_random',
-    'mutex_loss', 'on_waiting', 'out_of_memory', 'paused_holders', 'peek', 'permit_handle', 'queue',
-    'queue_acl',
-    'queue_processes', 'quorum', 'random_calls', 'resolve', 'restart_guard', 'restart_guard_vs_sim',
-    'scripts_gone', 'semaphore', 'semaphore_crowd',
-    'semaphore_handle', 'semaphore_random', 'set_nodes', 'settings',
-    'shared', 'shared_contention', 'stalled_loop', 'stats', 'subscribe', 'term_vs_sim', 'two_lists',
-    'unless_held', 'url', 'wakeups', 'warnings', 'without_scripts', 'without_scripts_handover']
+foreach theme : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
   test('live ' + theme,
     executable('test_live_' + theme, 'test_' + theme + '.c',
       link_with: live_rig,
@@ -81,8 +69,8 @@ foreach theme : ['acl', 'acquire', 'blocking', 'blocking_nodes', 'causes', 'clos
 endforeach
 
 if have_cpp
-  foreach theme, std : {'hpp_guards': 'c++17', 'hpp': 'c++11', 'hpp_client': 'c++11',
-      'hpp_functions': 'c++11', 'hpp_permits': 'c++11'}
+  foreach theme : run_command(list_tests, 'test_', '.cpp', check: true).stdout().split()
+    std = theme == 'hpp_guards' ? 'c++17' : 'c++11'
     test('live ' + theme,
       executable('test_live_' + theme, 'test_' + theme + '.cpp',
         link_with: live_rig,

@@ -1,8 +1,5 @@
 # One part of lib/ each, without I/O.
-foreach part : ['acl', 'arithmetic', 'cluster', 'decode', 'encode', 'error', 'escape', 'fork_gate',
-    'group_url',
-    'history', 'identity', 'idna', 'inbox', 'inbox_slots', 'lists', 'mismatch_rules', 'node_slots',
-    'nodes_read', 'options', 'server_text', 'settings', 'testimony', 'two_lists', 'url']
+foreach part : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
   test('unit ' + part,
     executable('test_unit_' + part, 'test_' + part + '.c',
       include_directories: include_directories('../support'),

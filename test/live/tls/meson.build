@@ -15,33 +15,22 @@ tls_rig_dep = declare_dependency(
   include_directories: include_directories('..'),
   dependencies: live_support_dep)
 
-foreach theme, more : {'subscribe': [], 'cleartext': ['mock.c']}
-  test('tls ' + theme,
-    executable('test_tls_' + theme, 'test_' + theme + '.c', more,
-      dependencies: [ear_dep, tls_rig_dep, openssl_dep],
-      c_args: '-DRLK_HAVE_TLS',
-      override_options: unoptimized),
-    suite: ['live', 'tls'])
-endforeach
+tls_needs = {
+  'subscribe': {'dependencies': [ear_dep, tls_rig_dep, openssl_dep]},
+  'cleartext': {'dependencies': [ear_dep, tls_rig_dep, openssl_dep], 'sources': files('mock.c')},
+  'fork': {'dependencies': [tls_rig_dep, redlock_deps, openssl_dep],
+    'include_directories': redlock_lib_inc,
+    'link_whole': redlock_lib.get_static_lib(),
+    'link_args': ['-Wl,--wrap=rlk_fork_gate_enter', '-Wl,--wrap=rlk_fork_gate_leave']},
+}
 
-foreach theme : ['credentials', 'failures', 'features', 'files', 'host_names',
-    'renewed_certificates', 'trust']
+foreach theme : run_command(list_tests, 'test_', '.c', check: true).stdout().split()
   test('tls ' + theme,
     executable('test_tls_' + theme, 'test_' + theme + '.c',
-      dependencies: [tls_rig_dep, redlock_core_dep, openssl_dep],
       c_args: '-DRLK_HAVE_TLS',
-      override_options: unoptimized),
+      override_options: unoptimized,
+      kwargs: tls_needs.get(theme, {'dependencies': [tls_rig_dep, redlock_core_dep, openssl_dep]})),
     suite: ['live', 'tls'],
     env: ['LD_BIND_NOW=1'], # As in ..
-    timeout: 300)
+    timeout: ['subscribe', 'cleartext'].contains(theme) ? 30 : 300)
 endforeach
-
-test('tls fork',
-  executable('test_tls_fork', 'test_fork.c',
-    dependencies: [tls_rig_dep, redlock_deps, openssl_dep],
-    include_directories: redlock_lib_inc,
-    link_whole: redlock_lib.get_static_lib(),
-    link_args: ['-Wl,--wrap=rlk_fork_gate_enter', '-Wl,--wrap=rlk_fork_gate_leave'],
-    override_options: unoptimized),
-  suite: ['live', 'tls'],
-  timeout: 300)
