@@ -4,21 +4,25 @@ import contextlib
 import os
 import socket
 
-# In cluster mode a server takes the port 10,000 above, too: below 32768 no connection has it.
-PORTS = range(21800, 22690, 5)
+# In cluster mode, a server also listens on a bus port.
+BUS_OFFSET = 10000
+# Neither these ports nor their bus ports overlap those of the C tests (24000 to 24999, see
+# sandbox.c), or those that the kernel assigns to outgoing connections (from 32768).
+PORTS = range(15000, 20000, 5)
 
-# Tests run at the same time, and a port is free until its server has started. So the port is bound
-# for UDP, which no server uses, until this process ends.
+# Tests run at the same time, and a port is free until its server has started. So, as in ports.c, a
+# test claims a port by binding an abstract Unix socket that is named after it.
 reserved = []
 
 
 def reserve(port):
-    """A socket that keeps other tests away, or None if the port is taken."""
-    mark = socket.socket(type=socket.SOCK_DGRAM)
+    """A socket that keeps other tests away, or None if the port or its bus port is taken."""
+    mark = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     try:
-        mark.bind(("127.0.0.1", port))
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", port))
+        mark.bind(f"\0redlock-test-port-{port}")
+        for number in port, port + BUS_OFFSET:
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", number))
     except OSError:
         mark.close()
         return None
@@ -26,8 +30,8 @@ def reserve(port):
 
 
 def free_ports(count, scope=None):
-    """The first of so many. Where to look first: not where others do. With @scope, an
-    ExitStack, they are reserved only until that is closed."""
+    """Reserves @count consecutive ports, and returns the first. They stay reserved until this
+    process exits, or until @scope, an ExitStack, is closed."""
     start = os.getpid() % len(PORTS)
     for first in [*PORTS[start:], *PORTS[:start]]:
         with contextlib.ExitStack() as marks:
