@@ -1,44 +1,41 @@
-"""What the tests of the tool have in common: a directory of their own, and servers."""
+"""Fixtures for the tests of the redlock command, in addition to those of support/fixtures.py."""
 
 import os
-import pathlib
-import signal
-import tempfile
 
 import pytest
 
-import processes
-from free_ports import free_ports
-from servers import Server, running
+import earlier_releases
+from project import COMMAND, ROOT
+from servers import running
 
-# A signal that ends the tests ends what they have started, too. A shell may have the tests ignore
-# signals in the background, and the tool would inherit that.
-for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT):
-    signal.signal(number, signal.default_int_handler)
+os.environ.update(REDLOCK_BUILT=str(COMMAND), REDLOCK_RELEASES=str(earlier_releases.DIRECTORY))
 
-HERE = pathlib.Path(__file__).resolve().parent
-os.environ["REDLOCK_BUILT"] = os.environ["REDLOCK_TOOL"]
+
+def pytest_collectstart(collector):
+    """test_released.py lists the directories of the releases when it is imported."""
+    if collector.name.endswith("test_released.py"):
+        for version in earlier_releases.COMMITS:
+            (earlier_releases.DIRECTORY / version).mkdir(parents=True, exist_ok=True)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def built_releases(request):
+    """Builds the RELEASES of a test file, if it has any."""
+    for version in getattr(request.module, "RELEASES", ()):
+        earlier_releases.build(version)
 
 
 @pytest.fixture(autouse=True)
-def place(monkeypatch):
-    """The directory in which a test runs; its programs end with it."""
+def command_environment(monkeypatch):
     monkeypatch.setenv("REDLOCK_PATIENCE", "--node-timeout 5s")
-    monkeypatch.setenv("REDLOCK_TOOL", str(HERE / "redlock_long_timeout.sh"))
+    monkeypatch.setenv("REDLOCK_TOOL", str(ROOT / "test/cli/redlock_long_timeout.sh"))
     monkeypatch.setenv("TERM", "xterm")
-    monkeypatch.setenv("REDLOCK_CONFIG", "/dev/null")  # Not the settings of this machine.
-    for name in ("REDLOCK_NODES", "XDG_RUNTIME_DIR"):
-        monkeypatch.delenv(name, raising=False)
-    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
-        monkeypatch.chdir(name)
-        yield pathlib.Path(name)
-        while processes.started:
-            processes.started.pop().clear_up()
+    monkeypatch.delenv("XDG_RUNTIME_DIR", raising=False)
 
 
 @pytest.fixture
 def settings(place, monkeypatch):
-    """Writes the file of the machine; the variable REDLOCK_NODES is not set."""
+    """Writes the settings file, and unsets REDLOCK_NODES."""
     path = place / "redlock.conf"
     monkeypatch.setenv("REDLOCK_CONFIG", str(path))
 
@@ -62,7 +59,7 @@ def five():
 
 @pytest.fixture
 def nodes(place, five, monkeypatch):
-    """Five servers that are well, and empty; the tests of a file share them."""
+    """Five healthy, empty servers in REDLOCK_NODES. The tests of a file share them."""
     for server in five:
         server.ask("FLUSHALL")
         server.vote_at_once()
@@ -72,29 +69,13 @@ def nodes(place, five, monkeypatch):
         server.thaw()
 
 
-@pytest.fixture(scope="session")
-def ports():
-    return free_ports(8)
-
-
 @pytest.fixture
-def new_nodes(place, ports, monkeypatch):
-    """Starts @count servers that no client has seen, with further lines of configuration. With
-    @old they vote at once, and with @cert they speak TLS."""
-    servers = []
+def new_nodes(new_servers, monkeypatch):
+    """Like new_servers, but also sets REDLOCK_NODES. Only @old servers vote at once."""
 
     def start(count, *configuration, old=False, cert=None):
-        first = ports + len(servers)
-        new = [
-            Server(place / str(port), *configuration, port=port, cert=cert)
-            for port in range(first, first + count)
-        ]
-        servers.extend(new)
-        for server in new if old else []:
-            server.vote_at_once()
-        use(monkeypatch, new)
-        return new
+        servers = new_servers(count, *configuration, fresh=not old, cert=cert)
+        use(monkeypatch, servers)
+        return servers
 
-    yield start
-    for server in servers:
-        server.end()
+    return start

@@ -15,41 +15,37 @@ foreach theme : run_command(list_tests, 'test_', '.c', check: true).stdout().spl
     suite: 'cli')
 endforeach
 
-if have_cli and pytest.found()
-  # Loaded into a server, which then has a wall clock of its own.
-  wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '')
-  # Takes a lock as any program does, and tells its numbers.
-  tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
-  elusive_job = executable('elusive_job', 'elusive_job.c', dependencies: dependency('threads'))
-  mostly_waiting = ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
-    'early_votes', 'alarms', 'admit', 'stopping', 'wrappers', 'survivors']
-  # Those that take longest come first.
-  foreach theme : ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
-      'early_votes', 'alarms', 'status_warnings', 'credentials', 'admit', 'other_types',
-      'sentinel_and_shards', 'stopping', 'wrappers', 'survivors', 'switch',
-      'lock', 'mismatch', 'cluster', 'restart_guard', 'usage', 'settings', 'terminal', 'tls',
-      'run_without_command', 'status', 'status_output', 'two_lists', 'recipes', 'three_voters',
-      'single_child']
-    test('cli ' + theme, pytest,
-      args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files('test_' + theme + '.py')],
-      env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'WALL_CLOCK': wall_clock.full_path(),
-        'REDLOCK_CLIENT': tool_client.full_path(), 'ELUSIVE_JOB': elusive_job.full_path(),
-        'REDLOCK_HAS_TLS': have_tls and openssl.found() ? 'yes' : '',
-        'PYTHONPATH': root / 'test/support', 'COLUMNS': '200'},
+# Loaded into a server, which then has a wall clock of its own. Servers have no sanitizer runtime.
+wall_clock = shared_module('tool_wall_clock', files('../soak/wall_clock.c'), name_prefix: '',
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
+# Takes a lock as any program does, and tells its numbers.
+tool_client = executable('tool_client', 'client.c', dependencies: redlock_dep)
+elusive_job = executable('elusive_job', 'elusive_job.c', dependencies: dependency('threads'))
+mostly_waiting = ['cron', 'guardian', 'reload', 'wait_messages', 'run', 'once', 'once_outages',
+  'early_votes', 'alarms', 'admit', 'stopping', 'wrappers', 'survivors']
+foreach theme : run_command(list_tests, 'test_', '.py', check: true).stdout().split()
+  if theme != 'released'
+    test('cli ' + theme, pytest, suite: 'cli', args: files('test_' + theme + '.py'),
+      env: pytest_env,
       depends: [redlock_tool, tool_client, elusive_job, wall_clock],
-      suite: 'cli',
       priority: mostly_waiting.contains(theme) ? 1 : 0, # See ../live.
       timeout: 60)
-  endforeach
-  # It builds earlier releases first, so it has a suite of its own.
-  test('beside the earlier releases', find_program('../../tools/test/with_releases.sh'),
-    args: [meson.project_build_root(), pytest.full_path(), '--tb=short', '-rfEs',
-      '-p', 'no:cacheprovider', files('test_released.py')],
-    env: {'REDLOCK_TOOL': redlock_tool.full_path(), 'PYTHONPATH': root / 'test/support'},
+  endif
+endforeach
+
+# test_released.py builds the earlier releases first, so it has a suite of its own. It runs in
+# parts: one for each release, and one for the cases that have no release in their names.
+released_parts = {}
+foreach line : import('fs').read('../support/earlier_releases.txt').split()
+  release = line.split('=')[0]
+  released_parts += {release: release}
+endforeach
+released_parts += {'other cases': 'not (@0@)'.format(' or '.join(released_parts.keys()))}
+foreach name, selection : released_parts
+  test('released ' + name, pytest, suite: 'released',
+    args: [files('test_released.py'), '-k', selection],
+    env: pytest_env,
     depends: [redlock_tool] + nodejs_package,
-    suite: 'released',
+    priority: 1,
     timeout: 90)
-elif have_cli
-  test('cli (install python3-pytest first)', find_program('sh'), suite: 'cli',
-    args: ['-c', 'echo "pytest is missing: install python3-pytest"; exit 77'])
-endif
+endforeach

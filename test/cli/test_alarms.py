@@ -11,11 +11,12 @@ import time
 
 import pytest
 
+import manual
+from built import CLIENT
 from processes import PATIENCE_S, read, redlock, start, until
 from servers import holding_writes
 
-OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
-TABLE = OPERATIONS.read_text(encoding="utf-8").partition("### Alerts")[2].partition("\n### ")[0]
+TABLE = manual.text("docs/operations.md").partition("### Alerts")[2].partition("\n### ")[0]
 ALARMS = re.findall(r"^\| `(.*?)`.* \|", TABLE, re.MULTILINE)
 # The table is for three servers. The tests have five, and do what the page says for that case.
 ALARMS = [alarm.replace("<= 2", "<= 3") for alarm in ALARMS]
@@ -47,7 +48,7 @@ class Client:
 
     def __init__(self, servers, name="job", ttl_ms=10000, node_timeout_ms=5000, login=""):
         urls = [f"redis://{login}{server.address}" for server in servers]
-        words = [os.environ["REDLOCK_CLIENT"], name, str(ttl_ms), str(node_timeout_ms), *urls]
+        words = [CLIENT, name, str(ttl_ms), str(node_timeout_ms), *urls]
         pipe = subprocess.PIPE
         self.process = subprocess.Popen(words, stdin=pipe, stdout=pipe, text=True)
 

@@ -1,7 +1,6 @@
 """The cron job of README.md is in the crontab of three machines, and runs on one of them."""
 
 import concurrent.futures
-import os
 import pathlib
 import re
 import subprocess
@@ -11,10 +10,11 @@ import time
 import pytest
 
 import crontab
+import manual
 from free_ports import free_ports
+from project import COMMAND
 from servers import Server
 
-README = pathlib.Path(__file__).parents[2] / "README.md"
 MACHINES = 3
 PATIENCE_S = 300  # Only a hang takes this long.
 SERVER = re.compile(r"redis://lock([1-3])\b")
@@ -49,8 +49,8 @@ class Place:
 
     def cron(self):
         """Start the job as the cron of one machine does; only the places differ."""
-        (text,) = crontab.shown(README.read_text(encoding="utf-8"))
-        text = text.replace("/usr/local/bin/redlock", os.environ["REDLOCK_BUILT"])
+        (text,) = manual.blocks("README.md", "crontab")
+        text = text.replace("/usr/local/bin/redlock", str(COMMAND))
         text = text.replace("/usr/local/bin/report", str(self.job))
         text = SERVER.sub(lambda match: self.servers[int(match[1]) - 1].url, text)
         settings, ((command, feed),) = crontab.read(text)

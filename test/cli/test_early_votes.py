@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
+from built import CLIENT
 from processes import Program, Terminal, hold, redlock, start, take, until
 from servers import Server
 
@@ -141,7 +142,7 @@ def test_admit_does_not_take_early_votes_for_success(early: list[Server]) -> Non
 
 def test_metrics_count_nodes_that_vote_early(early: list[Server]) -> None:
     urls = [server.url for server in early]
-    words = [os.environ["REDLOCK_CLIENT"], "job", "10000", "5000", *urls]
+    words = [CLIENT, "job", "10000", "5000", *urls]
     text = Program(*words, feed="look\nstats\n").wait().out
     for name, value in ("up", "1"), ("can_vote", "1"):
         assert len(re.findall(rf"^redlock_node_{name}{{.*}} {value}$", text, re.MULTILINE)) == 3

@@ -1,16 +1,13 @@
 """The migration of docs/recipes.md runs as it is written, and fails as its table says."""
 
 import json
-import pathlib
-import re
 
 import pytest
 
+import manual
 from processes import Program, redlock, shell, take
 
-PAGE = (pathlib.Path(__file__).parents[2] / "docs/recipes.md").read_text(encoding="utf-8")
-BLOCKS = re.findall(r"^```sh\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
-(MIGRATION,) = [block for block in BLOCKS if "migrate.sh" in block]
+(MIGRATION,) = manual.blocks("docs/recipes.md", "sh", containing="migrate.sh")
 STARTS = [f"replica {number} starts" for number in (1, 2, 3)]
 
 pytestmark = pytest.mark.usefixtures("nodes")

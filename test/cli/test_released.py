@@ -2,8 +2,7 @@
 
 Its sample programs run unchanged on the current library and packages, and exclude and are excluded
 by the other version. Its `redlock` command also runs beside the current one during the restart
-guard, and with fencing tokens. tools/test/with_releases.sh builds the releases, and starts these
-tests.
+guard, and with fencing tokens. conftest.py builds the releases.
 """
 
 import itertools

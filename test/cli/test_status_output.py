@@ -1,16 +1,14 @@
 """`redlock status` prints what docs/troubleshooting.md shows, in each of its four states. The line
 of docs/operations.md for cron mails all but the first."""
 
-import pathlib
 import re
 
 import crontab
+import manual
 from processes import redlock, shell
 
-DOCS = pathlib.Path(__file__).parents[2] / "docs"
-(MONITOR,) = crontab.shown((DOCS / "operations.md").read_text(encoding="utf-8"))
-PAGE = (DOCS / "troubleshooting.md").read_text(encoding="utf-8")
-WELL, ONE_DOWN, RESTARTED, TOO_FEW = re.findall(r"^```status\n(.*?)^```$", PAGE, re.M | re.S)
+(MONITOR,) = manual.blocks("docs/operations.md", "crontab")
+WELL, ONE_DOWN, RESTARTED, TOO_FEW = manual.blocks("docs/troubleshooting.md", "status")
 
 
 def lines(text):

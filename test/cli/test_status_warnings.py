@@ -1,19 +1,17 @@
 """`status` names what is wrong with nodes, and its advice can be followed on that server."""
 
 import json
-import pathlib
 import re
 import threading
 import time
 
 import pytest
 
+import manual
 from free_ports import free_ports
 from processes import Program, redlock, until
 from server_faults import with_clock
 from servers import supports, translate, write_clock
-
-OPERATIONS = pathlib.Path(__file__).parents[2] / "docs/operations.md"
 
 
 def warnings(line="status"):
@@ -279,7 +277,8 @@ def test_a_sentinel_is_named_as_such(place):
 
 
 def test_the_documented_rights_are_enough_for_a_url_with_a_database(new_nodes):
-    rights = re.search("^ACL SETUSER lock on (.*)", OPERATIONS.read_text("utf-8"), re.MULTILINE)[1]
+    rules = manual.block("docs/operations.md", containing="ACL SETUSER lock on")
+    rights = rules.splitlines()[0].removeprefix("ACL SETUSER lock on ")
     [server] = new_nodes(1, f"user lock on {rights}")
     result = redlock(
         "run -w 30 --no-restart-guard --key-format lock:%s "

@@ -7,8 +7,10 @@ import signal
 
 import pytest
 
+from built import ELUSIVE_JOB
 from jobs import STUBBORN, await_process, guardian_of, kill, run_job, write_script
 from processes import Program, lives, read, shell, stat, until
+from project import BUILD
 from server_faults import freeze
 from servers import count
 
@@ -189,7 +191,7 @@ def test_a_full_standard_error_does_not_keep_leftovers_running(nodes):
 
 @pytest.mark.parametrize("trick", ["exit-main-thread", "keep-forking", "odd-name"])
 def test_an_elusive_process_is_stopped(nodes, trick):
-    tool = run_job(f'setsid "$ELUSIVE_JOB" {trick} 3>held & wait')
+    tool = run_job(f'setsid "{ELUSIVE_JOB}" {trick} 3>held & wait')
     until(lambda: tool.out)
     assert tool.end().code == 143
     assert all(re.search("sent KILL|left running", line) for line in tool.err.splitlines())
@@ -267,8 +269,7 @@ def test_a_reload_does_not_reach_workers_outside_the_group(nodes):
 
 def test_without_proc_the_process_group_is_stopped(nodes, monkeypatch):
     # The dynamic linker needs /proc to find a library relative to the program.
-    build = pathlib.Path(os.environ["REDLOCK_BUILT"]).parent.parent
-    monkeypatch.setenv("LD_LIBRARY_PATH", str(build / "lib"), prepend=":")
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(BUILD / "lib"), prepend=":")
     hide = 'mount -t tmpfs none /proc && exec "$REDLOCK_TOOL" "$@"'
     without_proc = ["unshare", "--mount", "sh", "-c", hide, "sh"]
     trial = Program(*without_proc, "--version").wait()

@@ -1,9 +1,8 @@
 """One URL that stands for three nodes. The suite "groups" has the slower tests of this."""
 
-import os
-
 import pytest
 
+from built import CLIENT
 from groups import Cluster
 from processes import Program, redlock
 
@@ -28,7 +27,7 @@ def test_status_shows_each_voter_and_warns_that_they_share_a_master(cluster):
 
 def test_a_blocking_inspection_has_its_own_copy_of_the_witnesses(cluster, monkeypatch):
     monkeypatch.setenv("MALLOC_PERTURB_", "85")
-    words = [os.environ["REDLOCK_CLIENT"], "job", "10000", "5000", cluster.url(voters=3)]
+    words = [CLIENT, "job", "10000", "5000", cluster.url(voters=3)]
     address = cluster.master().address
     line = f"cluster {address}: {address} names {address}\n"
     assert Program(*words, feed="groups\n").wait().out == line * 3 + "REDLOCK_OK\n"

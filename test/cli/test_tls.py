@@ -1,26 +1,17 @@
 """The command over TLS, and its warning about TLS options that no server uses."""
 
 import json
-import os
 import pathlib
-import tempfile
 
 import pytest
 
 from processes import hold, redlock, until
 from server_faults import with_clock
-from servers import count, make_certs, renewed
+from servers import count, renewed
 
-needs_tls = pytest.mark.skipif(not os.environ.get("REDLOCK_HAS_TLS"), reason="built without TLS")
 UNUSED = (
     "no node has a rediss:// URL, so the TLS settings are ignored and connections are not encrypted"
 )
-
-
-@pytest.fixture(scope="session")
-def certs():
-    with tempfile.TemporaryDirectory(prefix="redlock-tool-") as name:
-        yield make_certs(pathlib.Path(name))
 
 
 @pytest.fixture
@@ -28,7 +19,6 @@ def plain(new_nodes):
     return new_nodes(1, old=True)[0]
 
 
-@needs_tls
 def test_run_takes_and_renews_a_lock_over_tls(new_nodes, certs):
     (server,) = new_nodes(1, "tls-auth-clients yes", old=True, cert=certs / "server.crt")
     files = f"--tls-ca {certs}/ca.crt --tls-cert {certs}/client.crt --tls-key {certs}/client.key"
@@ -39,7 +29,6 @@ def test_run_takes_and_renews_a_lock_over_tls(new_nodes, certs):
     assert count([server], "job") == 0
 
 
-@needs_tls
 def test_run_warns_of_a_file_that_cannot_be_reloaded(new_nodes, certs):
     (server,) = new_nodes(1, old=True, cert=certs / "server.crt")
     authority = pathlib.Path("ca.crt")
@@ -51,7 +40,6 @@ def test_run_warns_of_a_file_that_cannot_be_reloaded(new_nodes, certs):
     assert "warning: the TLS files cannot be reloaded" in tool.end().err
 
 
-@needs_tls
 def test_run_refuses_a_certificate_for_another_host(new_nodes, certs):
     new_nodes(1, old=True, cert=certs / "other.crt")
     result = redlock(f"run -n --tls-ca {certs}/ca.crt job echo ran")
@@ -83,7 +71,7 @@ def test_quiet_and_json_leave_the_warning_out(plain):
     assert (result.code, result.err) == (0, "") and "TLS" not in result.out
 
 
-@pytest.mark.parametrize("mixed", [False, pytest.param(True, marks=needs_tls)])
+@pytest.mark.parametrize("mixed", [False, True])
 def test_status_does_not_warn_again_when_it_reads_the_clock_of_one_server(
     plain, new_nodes, request, mixed
 ):

@@ -24,11 +24,6 @@ def read(text):
     return settings, jobs
 
 
-def shown(page):
-    """The blocks of a document that are crontabs."""
-    return re.findall(r"^```crontab\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
-
-
 def child_of(pid):
     return int(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text("ascii").split()[0])
 
