@@ -1,19 +1,13 @@
 """Runs each scenario once for each language, on servers of its own. See README.md."""
 
-import pathlib
-import sys
-import tempfile
-
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 pytest.register_assert_rewrite("program")
 
-from free_ports import free_ports  # noqa: E402
+import project  # noqa: E402
 from languages import DRIVERS, start_driver  # noqa: E402
-from servers import Server  # noqa: E402
+from program import Native  # noqa: E402
 
-PORTS = 10
 # A busy machine must not look like a server that hangs.
 PATIENT = {"node_timeout": 5000}
 
@@ -24,7 +18,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     config.addinivalue_line(
-        "markers", "skip_in(**reasons): the languages that skip this scenario, and why")
+        "markers", "not_in(**reasons): the languages to which this scenario does not apply, and why")
 
 
 def pytest_generate_tests(metafunc):
@@ -32,47 +26,44 @@ def pytest_generate_tests(metafunc):
     metafunc.parametrize("language", languages)
 
 
+def applies(item):
+    """Whether a test applies to its language: no mark excludes that language, and it can express
+    all Native parameters."""
+    if "language" not in item.fixturenames:  # The test belongs to another suite.
+        return True
+    parameters = item.callspec.params
+    language = parameters["language"].replace("-", "_")
+    family = language.split("_")[0]
+    excluded = {name for mark in item.iter_markers("not_in") for name in mark.kwargs}
+    return not excluded & {language, family} and all(
+        getattr(value, family, "") for value in parameters.values() if isinstance(value, Native))
+
+
+def pytest_collection_modifyitems(session, config, items):
+    deselected = [item for item in items if not applies(item)]
+    config.hook.pytest_deselected(items=deselected)
+    items[:] = filter(applies, items)
+    session.nothing_applies = bool(deselected) and not items
+
+
+def pytest_sessionfinish(session, exitstatus):
+    """It is not an error if no scenario of a file applies to the language."""
+    if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.nothing_applies:
+        session.exitstatus = pytest.ExitCode.OK
+
+
 @pytest.fixture(autouse=True)
-def place(request, language, monkeypatch):
-    """The directory in which the scenario and its programs run."""
-    for mark in request.node.iter_markers("skip_in"):
-        for name in (language.replace("-", "_"), language.split("-")[0]):
-            if mark.kwargs.get(name):
-                pytest.skip(mark.kwargs[name])
-    with tempfile.TemporaryDirectory(prefix="redlock-conformance-") as name:
-        monkeypatch.chdir(name)
-        yield pathlib.Path(name)
-
-
-@pytest.fixture
 def family(language):
     """"c", "python", "nodejs" or "go"."""
     return language.split("-")[0]
 
 
-@pytest.fixture(scope="session")
-def first_port():
-    return free_ports(PORTS)
-
-
 @pytest.fixture
-def new_servers(place, first_port):
-    """Starts @count servers with further lines of configuration. They vote at once, unless they are
-    @fresh. With @cert they speak TLS."""
-    started = []
-
-    def start_servers(count, *configuration, fresh=False, cert=None):
-        ports = range(first_port, first_port + PORTS)[len(started):][:count]
-        assert len(ports) == count, "too many servers"
-        for port in ports:
-            started.append(Server(place / str(port), *configuration, port=port, cert=cert))
-            if not fresh:
-                started[-1].vote_at_once()
-        return started[-count:]
-
-    yield start_servers
-    for server in started:
-        server.end()
+def certs(family, cert_files):
+    """Node.js and Go have TLS even if the C library was built without it."""
+    if family in ("c", "python") and not project.has("tls"):
+        pytest.skip("this needs a build with TLS")
+    return cert_files
 
 
 @pytest.fixture

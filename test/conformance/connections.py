@@ -61,7 +61,7 @@ def write(name, content):
     return os.path.abspath(name)
 
 
-reads_once = pytest.mark.skip_in(nodejs_worker="both threads read the file, so it cannot be a pipe")
+reads_once = pytest.mark.not_in(nodejs_worker="both threads read the file, so it cannot be a pipe")
 
 
 @contextlib.contextmanager

@@ -1,14 +1,14 @@
 """How to start the driver of each language."""
 
 import os
-import pathlib
 import sys
 
-from program import Program
+import pytest
 
-HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[1]
-BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build")).resolve()
+from program import Program
+from project import BUILD, LIBRARY, ROOT, has
+
+HERE = ROOT / "test/conformance"
 PYTHON = [sys.executable, HERE / "drivers/driver.py"]
 NODEJS = ["node", "--expose-gc", HERE / "drivers/driver.js", BUILD / "nodejs"]
 DRIVERS = {
@@ -19,14 +19,19 @@ DRIVERS = {
     "nodejs-worker": [*NODEJS, "worker"],
     "go": [BUILD / "test/conformance/driver_go"],
 }
+# The other drivers need only a build with the bindings.
+FEATURES = {"nodejs": "nodejs", "nodejs-worker": "nodejs", "go": "go"}
+BUILT = [language for language in DRIVERS if has(FEATURES.get(language, "bindings"))]
 
 
 def start_driver(language, wrapper=(), **variables):
     """@wrapper comes before the command line, and @variables are added to the environment."""
+    if language not in BUILT:
+        pytest.skip(f"this build has no driver for {language}")
     environment = {
         **{name: text for name, text in os.environ.items() if not name.startswith("REDLOCK_")},
         "REDLOCK_CONFIG": "/dev/null",
-        "REDLOCK_LIBRARY": str(BUILD / "lib/libredlock.so.0"),
+        "REDLOCK_LIBRARY": str(LIBRARY),
         "PYTHONPATH": str(ROOT / "python"),
         # Compiling the package for each scenario would take longer than most of them do.
         "PYTHONPYCACHEPREFIX": str(BUILD / "test/conformance/pycache"),

@@ -1,11 +1,6 @@
 # Each scenario runs in each language: see README.md.
 
-conformance_topics = [
-  'acquire', 'addresses', 'arguments', 'at_risk', 'credentials', 'danger', 'errors', 'exit',
-  'groups', 'handover', 'hostile_servers', 'leader', 'leases', 'lifetime', 'mistakes',
-  'next_waiter', 'node_errors', 'once', 'options', 'outage', 'reasons', 'resets', 'secrets',
-  'service', 'set_nodes', 'startup', 'tls', 'waiting', 'work', 'wrong_values',
-]
+conformance_topics = run_command(list_tests, 'test_', '.py', check: true).stdout().split()
 
 # The driver for C also plays the other program in scenarios of all languages.
 conformance_c = executable('driver_c', 'drivers/driver.c',
@@ -14,7 +9,7 @@ conformance_c = executable('driver_c', 'drivers/driver.c',
   c_args: ['-D_GNU_SOURCE'],
   dependencies: [redlock_dep, dependency('threads')])
 
-# What each language needs to be built; or what it lacks on this machine.
+# The targets that each language needs, or else what this machine lacks to build them.
 conformance_languages = {'c': [], 'python': [], 'python-asyncio': []}
 conformance_missing = {}
 if have_nodejs
@@ -32,18 +27,16 @@ if have_go
 else
   conformance_missing += {'go': go_missing}
 endif
-if not pytest.found() or not have_server
+if not have_server
   conformance_languages = {}
-  conformance_missing = {'scenarios': 'python3-pytest and a Redis server'}
+  conformance_missing = {'scenarios': 'a Redis server'}
 endif
 
 foreach language, targets : conformance_languages
   foreach topic : conformance_topics
     test('conformance @0@ @1@'.format(topic, language), pytest,
-      args: ['--tb=short', '-rfEs', '-p', 'no:cacheprovider', files('test_' + topic + '.py'),
-        '--language', language],
-      env: {'REDLOCK_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1',
-        'REDLOCK_HAS_TLS': have_tls ? 'yes' : '', 'COLUMNS': '200'},
+      args: [files('test_' + topic + '.py'), '--language', language],
+      env: pytest_env,
       depends: [conformance_c, redlock_lib, targets, have_cli ? redlock_tool : []],
       suite: 'conformance',
       timeout: 60)

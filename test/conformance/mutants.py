@@ -28,7 +28,7 @@ TARGETS = {
 
 def passes(copy, language, topic, scenario):
     copy.make("test/conformance/driver_c", *TARGETS.get(language.split("-")[0], []))
-    command = [shutil.which("pytest-3") or "pytest", "-qx", "-p", "no:cacheprovider"]
+    command = [shutil.which("pytest-3") or "pytest", "-qx"]
     command += [f"test/conformance/test_{topic}.py::{scenario}", "--language", language]
     env = dict(os.environ, REDLOCK_BUILD=str(copy.build), PYTHONDONTWRITEBYTECODE="1")
     done = subprocess.run(command, cwd=copy.tree, env=env, capture_output=True, text=True)

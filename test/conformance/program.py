@@ -20,11 +20,14 @@ from processes import PATIENCE_S, until
 DURATIONS = """at_risk connect_timeout deadline max_hold max_ttl node_timeout quorum_wait
     reconnect_max reconnect_min retry_max retry_min timeout ttl wait""".split()
 CALLBACKS = "alarms on_quorum on_waiting trace".split()
+only_with_work = pytest.mark.not_in(c="C has no function that runs work under a lock")
+only_with_a_collector = pytest.mark.not_in(c="C has no garbage collector")
 
 
 @dataclasses.dataclass
 class Native:
-    """A value that only a language with dynamic types can pass, as an expression in each."""
+    """A value that only a language with dynamic types can pass, as an expression in each. A test
+    with such a parameter is deselected in the languages for which it has no expression."""
 
     python: str = ""
     nodejs: str = ""
@@ -39,8 +42,7 @@ def encode(name, value, family):
         return "unset:"
     if isinstance(value, Native):
         source = getattr(value, family, "")
-        if not source:
-            pytest.skip("there is no such value in this language, or its compiler refuses it")
+        assert source, f"{value} has no expression for {family}"
         return "native:" + quote(source)
     if isinstance(value, bool):
         return f"{'callback' if name in CALLBACKS else 'flag'}:{int(value)}"
@@ -199,8 +201,7 @@ class Client(Subject):
 
     def start_run(self, name, **options):
         """Begin work under the lock: using(), Do, or a `with` block."""
-        if self.program.family == "c":
-            pytest.skip("C has no function that runs work under a lock")
+        assert self.program.family != "c", "mark this scenario with @only_with_work"
         work = Work(self.program)
         work.request = self.start("run", lock=work.id, name=name, **options)
         return work
@@ -236,8 +237,7 @@ class Client(Subject):
 
     def drop(self):
         """Let the program forget the client."""
-        if self.program.family == "c":
-            pytest.skip("C has no garbage collector")
+        assert self.program.family != "c", "mark this scenario with @only_with_a_collector"
         self.start("drop").result()
 
 

@@ -40,7 +40,7 @@ def test_a_missing_socket_is_named(program, place):
 
 @pytest.mark.parametrize("form", [
     pytest.param(list, id="list"),
-    pytest.param(" ".join, id="text", marks=pytest.mark.skip_in(go="Open takes a slice of URLs")),
+    pytest.param(" ".join, id="text", marks=pytest.mark.not_in(go="Open takes a slice of URLs")),
 ])
 def test_an_old_and_a_new_list_both_have_to_agree(program, urls, place, form):
     assert_works(program.open(form([urls[0], "|", *urls[1:]]), **PERSISTENT))
@@ -49,7 +49,7 @@ def test_an_old_and_a_new_list_both_have_to_agree(program, urls, place, form):
     assert "on both sides of '|'" in invalid(program.open, form([urls[0], "|"]))
 
 
-@pytest.mark.skip_in(go="Open takes a slice of URLs")
+@pytest.mark.not_in(go="Open takes a slice of URLs")
 def test_servers_may_be_one_text_with_commas(program, servers, urls):
     client = program.open(",".join(urls), **PERSISTENT)
     client.acquire("job", ttl=3000, renew=True)

@@ -3,7 +3,7 @@
 import pytest
 
 from processes import until
-from program import Failure, Native, fails
+from program import Failure, Native, fails, only_with_work
 from releases import await_release
 from servers import count, renewed
 
@@ -13,8 +13,8 @@ CLIENT_OPTIONS = """client_name connect_timeout credentials credentials_file dri
     retry_min tls_ca_file tls_cert_file tls_key_file trace ttl wait_in_pauses""".split()
 LOCK_OPTIONS = """at_risk fence max_hold on_waiting permits quorum_wait renew shared token ttl
     unless_held wait""".split()
-typed = pytest.mark.skip_in(c="the compiler checks types", go="the compiler checks types")
-without_nul = pytest.mark.skip_in(c="a text ends at its first NUL")
+typed = pytest.mark.not_in(c="the compiler checks types", go="the compiler checks types")
+without_nul = pytest.mark.not_in(c="a text ends at its first NUL")
 
 
 def test_an_option_without_a_value_has_its_default(program, servers, urls):
@@ -25,6 +25,7 @@ def test_an_option_without_a_value_has_its_default(program, servers, urls):
     assert lock.token.decode() in [server.ask("GET", "job") for server in servers]
 
 
+@only_with_work
 def test_work_is_renewed_and_released_if_its_options_have_no_value(client, servers):
     work = client.run("job", **{**dict.fromkeys(LOCK_OPTIONS), "keep": None, "ttl": 3000})
     until(lambda: count(servers, "job") == 3)
@@ -66,20 +67,20 @@ def test_an_option_of_a_lock_with_the_wrong_type_is_refused(client, servers, nam
     assert count(servers, "job") == 0
 
 
-@pytest.mark.skip_in(c="a flag is a bool", go="a flag is a bool", nodejs="a flag is a boolean")
+@pytest.mark.not_in(c="a flag is a bool", go="a flag is a bool", nodejs="a flag is a boolean")
 def test_a_flag_may_be_0_or_1(connect):
     lock = connect(wait_in_pauses=1, node_may_change=0).acquire("job", fence=1, shared=0)
     assert lock.fence > 0
 
 
-@pytest.mark.skip_in(c="durations are unsigned")
+@pytest.mark.not_in(c="durations are unsigned")
 @pytest.mark.parametrize("name", ["ttl", "at_risk", "max_hold"])
 def test_a_negative_duration_is_refused(client, name):
     with fails("EINVAL"):
         client.acquire("job", **{name: -1000})
 
 
-@pytest.mark.skip_in(c="durations are whole milliseconds")
+@pytest.mark.not_in(c="durations are whole milliseconds")
 def test_a_fraction_of_a_millisecond_is_rounded_up(connect):
     client = connect(max_ttl=5000.25, ttl=4000.5, connect_timeout=2000.75)
     client.acquire("job", ttl=5001, wait=20000.25, at_risk=1000.25, max_hold=60000.5)
@@ -107,7 +108,7 @@ def test_servers_in_another_form_are_used_or_refused_but_never_ignored(start, se
     assert not other.ask("EXISTS", "job")
 
 
-@pytest.mark.skip_in(c="no URLs are those of the machine", go="no URLs are those of the machine")
+@pytest.mark.not_in(c="no URLs are those of the machine", go="no URLs are those of the machine")
 def test_an_empty_list_of_servers_is_refused(start, urls):
     with fails("EINVAL"):
         start(REDLOCK_NODES=urls[0]).open([])

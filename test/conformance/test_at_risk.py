@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from processes import until
-from program import Client, Program, fails
+from program import Client, Program, fails, only_with_work
 from servers import Server, count, renewed
 
 MAX_HOLD = {"c": "max_hold_ms", "python": "max_hold", "nodejs": "maxHold", "go": "MaxHold"}
@@ -38,6 +38,7 @@ def test_the_warning_comes_a_third_of_a_short_max_hold_before_the_end(
     assert time.monotonic() - start >= 1.99
 
 
+@only_with_work
 def test_short_work_succeeds_under_a_short_max_hold(client: Client) -> None:
     work = client.run("job", ttl=60000, max_hold=15000)
     client.acquire("later").release()

@@ -65,7 +65,7 @@ def test_a_bad_answer_of_the_function_is_reported_until_it_is_corrected(program,
     assert_works(client)
 
 
-@pytest.mark.skip_in(nodejs="it asks before it connects, since the answer may be a promise")
+@pytest.mark.not_in(nodejs="it asks before it connects, since the answer may be a promise")
 def test_the_function_is_not_asked_for_a_server_that_is_down(program, server):
     server.end()
     answer = write("answer", "\nfirst\n")

@@ -8,9 +8,10 @@ import time
 
 import pytest
 
-from languages import BUILD, HERE
+from languages import HERE
 from processes import until
 from program import Failure, fails
+from project import BUILD
 from servers import Sentinel, count
 
 
@@ -128,7 +129,7 @@ def test_a_client_works_in_a_small_address_space_or_names_the_way_out(start, url
         assert "--disable-wasm-trap-handler" in failure.text
 
 
-@pytest.mark.skip_in(**dict.fromkeys(["c", "python", "go"], "there is no permission model"))
+@pytest.mark.not_in(**dict.fromkeys(["c", "python", "go"], "there is no permission model"))
 def test_a_missing_permission_is_named(start, urls, language):
     known = subprocess.run(["node", "--help"], capture_output=True, text=True, check=True).stdout
     flags = [flag for flag in ("--permission", "--experimental-permission") if f" {flag}" in known]

@@ -5,7 +5,7 @@ import pytest
 from processes import PATIENCE_S, until
 from servers import count
 
-pytestmark = pytest.mark.skip_in(c="exit() releases nothing", go="os.Exit releases nothing")
+pytestmark = pytest.mark.not_in(c="exit() releases nothing", go="os.Exit releases nothing")
 
 
 def exits_quietly(program):

@@ -6,11 +6,14 @@ import time
 
 import pytest
 
-from languages import BUILD
 from processes import PATIENCE_S, until
-from program import Failure, fails
+from program import Failure, fails, only_with_work
+from project import COMMAND, has
 from releases import await_release
 from servers import count, renewed
+
+BY_TOKEN = "a lock with a token of the program extends and releases by that token"
+FREED = "closing frees the client, which the other thread may not have used yet"
 
 
 def acquire_everywhere(client, servers, name="job", **options):
@@ -39,10 +42,10 @@ def test_a_lease_passes_between_a_program_and_the_command(client, servers, urls)
     def command(*words):
         variables = {"REDLOCK_CONFIG": os.devnull, "REDLOCK_NODES": ",".join(urls)}
         return subprocess.run(
-            [BUILD / "cli/redlock", words[0], "--node-timeout=5s", *words[1:]], env=variables,
+            [COMMAND, words[0], "--node-timeout=5s", *words[1:]], env=variables,
             stdout=subprocess.PIPE, timeout=PATIENCE_S, check=True).stdout.strip()
 
-    if not (BUILD / "cli/redlock").exists():
+    if not has("cli"):
         pytest.skip("the redlock command is not built")
     token = command("lock", "--ttl=60s", "theirs")
     with fails("EHELD"):
@@ -70,10 +73,10 @@ def test_a_lease_is_adopted_only_with_its_token(client, servers, rival):
             client.adopt("job", token)
 
 
-@pytest.mark.parametrize("token", [None, "own"])
-def test_a_lock_that_was_left_cannot_touch_its_lease(client, servers, family, token):
-    if token and family in ("c", "python"):
-        pytest.skip("a lock with a token of the program extends and releases by that token")
+@pytest.mark.parametrize("token", [
+    None, pytest.param("own", marks=pytest.mark.not_in(c=BY_TOKEN, python=BY_TOKEN)),
+])
+def test_a_lock_that_was_left_cannot_touch_its_lease(client, servers, token):
     lock = acquire_everywhere(client, servers, token=token)
     lock.leave()
     for operation in lock.leave, lock.extend, lock.release:
@@ -88,6 +91,7 @@ def test_a_lease_that_was_left_is_not_renewed(client, rival):
     assert rival.acquire("job").held
 
 
+@only_with_work
 def test_work_that_leaves_a_lock_with_its_own_token_does_not_release_it(client, servers, rival):
     work = client.run("job", ttl=60000, token="own")
     until(lambda: count(servers, "job") == 3)
@@ -139,11 +143,11 @@ def test_an_adoption_that_is_interrupted_leaves_the_keys(connect, servers, rival
     holder.extend()
 
 
-@pytest.mark.parametrize("how, code", [("cancel", "ECANCELED"), ("close", "ECLOSED")])
+@pytest.mark.parametrize("how, code", [
+    ("cancel", "ECANCELED"), pytest.param("close", "ECLOSED", marks=pytest.mark.not_in(c=FREED)),
+])
 def test_an_adopted_lease_is_released_only_if_the_program_got_it(
-        connect, servers, rival, family, how, code):
-    if (family, how) == ("c", "close"):
-        pytest.skip("closing frees the client, which the other thread may not have used yet")
+        connect, servers, rival, how, code):
     delay = 0.0005  # It settles around the time that an adoption takes.
     for turn in range(15):
         name, client = f"job {turn}", connect()

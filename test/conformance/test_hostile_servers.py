@@ -20,7 +20,7 @@ def resident_bytes(program):
     return int(re.search(r"VmRSS:\s*(\d+)", status)[1]) * 1024
 
 
-@pytest.mark.skip_in(c=NATIVE, python=NATIVE)
+@pytest.mark.not_in(c=NATIVE, python=NATIVE)
 @pytest.mark.parametrize("reply", [
     b"$4294967295\r\nx", b"=4294967295\r\ntxt:", b"%2147483648\r\n:1\r\n",
 ], ids=["text", "verbatim text", "map"])

@@ -3,17 +3,17 @@
 import contextlib
 import os
 import pathlib
-import re
 import subprocess
 from collections.abc import Callable, Iterator
 
 import pytest
 
-from languages import BUILD, ROOT
+import manual
 from processes import PATIENCE_S, until
+from project import BUILD, ROOT
 from servers import Server, renewed
 
-pytestmark = pytest.mark.skip_in(
+pytestmark = pytest.mark.not_in(
     c="its guide has no such program", python="the package's own tests run its program",
     nodejs_worker="the program uses no worker thread")
 
@@ -22,10 +22,9 @@ UP, DOWN = "Leading.", "Stepping down."
 
 @pytest.fixture
 def command(place: pathlib.Path, family: str) -> list[str]:
-    """The blocks never end, so they are marked "javascript" and "golang", which test_documents.py does
-    not run."""
-    page = (ROOT / f"docs/{family}.md").read_text(encoding="utf-8")
-    code, = re.findall(r"^## Leader election$.*?^```\w+\n(.*?)^```$", page, re.M | re.S)
+    """The blocks never end, so they are marked "javascript" and "golang", which the docs suite
+    does not run."""
+    code = manual.block(f"docs/{family}.md", heading="Leader election")
     if family == "nodejs":
         (place / "node_modules").mkdir()
         (place / "node_modules/libredlock").symlink_to(BUILD / "nodejs")

@@ -3,7 +3,7 @@
 import pytest
 
 from processes import until
-from program import fails
+from program import fails, only_with_a_collector
 from releases import await_release
 from servers import count, renewed
 
@@ -37,7 +37,7 @@ def test_a_lock_is_not_held_when_the_first_server_has_released_it(connect, serve
     assert not lock.held
 
 
-@pytest.mark.skip_in(c="exit() releases nothing", go="os.Exit releases nothing")
+@pytest.mark.not_in(c="exit() releases nothing", go="os.Exit releases nothing")
 def test_a_lock_is_not_held_after_the_release_at_exit(client, rival):
     lock = client.acquire("job", ttl=60000)
     lock.start("exit")
@@ -49,6 +49,7 @@ def test_a_lock_is_not_held_after_the_release_at_exit(client, rival):
 
 
 @pytest.mark.parametrize("options", [{}, {"on_quorum": True, "trace": True}], ids=len)
+@only_with_a_collector
 def test_a_dropped_client_that_holds_nothing_closes_itself(program, connect, servers, options):
     client = connect(**options)
     lock = client.acquire("job")
@@ -59,6 +60,7 @@ def test_a_dropped_client_that_holds_nothing_closes_itself(program, connect, ser
     collected(program, lambda: connections(servers) == 0)
 
 
+@only_with_a_collector
 def test_a_dropped_client_keeps_its_lock_renewed(program, client, servers):
     lock = client.acquire("job", ttl=3000, renew=True)
     until(lambda: count(servers, "job") == 3)
@@ -69,6 +71,7 @@ def test_a_dropped_client_keeps_its_lock_renewed(program, client, servers):
         assert renewed(servers[0], "job")
 
 
+@only_with_a_collector
 def test_a_dropped_client_closes_itself_when_its_last_lease_is_over(program, client, servers):
     lock = client.acquire("job", ttl=1500)
     client.drop()
@@ -77,7 +80,7 @@ def test_a_dropped_client_closes_itself_when_its_last_lease_is_over(program, cli
     assert count(servers, "job") == 0
 
 
-@pytest.mark.skip_in(c="C has no garbage collector")
+@only_with_a_collector
 def test_a_lock_keeps_working_after_its_client_was_dropped(program, client, servers):
     lock = client.acquire("job")
     client.drop()

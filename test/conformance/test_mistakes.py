@@ -4,17 +4,16 @@ servers, and end with the same next step."""
 import dataclasses
 import os
 import re
-import shutil
 import subprocess
 from collections.abc import Callable
 
 import pytest
 
-from languages import BUILD
 from connections import listening, refusal
 from processes import until
 from program import Failure, fails
-from servers import make_certs, supports
+from project import COMMAND, has
+from servers import supports
 
 # Words of the servers' errors in the user's own names must not change the advice.
 NAME = "app:OOM cluster NOAUTH"
@@ -71,13 +70,6 @@ MISTAKES = {
     "no client certificate": Mistake("client certificate", "set tls-cert and tls-key .* its key",
                                      TLS, asks("CONFIG SET tls-auth-clients yes"), cert="server"),
 }
-
-
-@pytest.fixture(scope="session")
-def certs(tmp_path_factory):
-    if not shutil.which("openssl") or os.environ.get("REDLOCK_HAS_TLS") == "":
-        pytest.skip("this needs openssl, and a library with TLS")
-    return make_certs(tmp_path_factory.mktemp("certs"))
 
 
 @pytest.fixture
@@ -137,13 +129,13 @@ def test_a_mistake_is_named_with_its_remedy(
     def command(verb, *arguments):
         options = [f"--tls-ca={path}" for path in ca.values()]
         done = subprocess.run(
-            [BUILD / "cli/redlock", verb, *options, *arguments],
-            env={**os.environ, "REDLOCK_CONFIG": "/dev/null", "REDLOCK_NODES": ",".join(urls)},
+            [COMMAND, verb, *options, *arguments],
+            env={**os.environ, "REDLOCK_NODES": ",".join(urls)},
             capture_output=True, text=True, check=False)
         assert done.returncode == 69
         return done.stdout + done.stderr
 
-    if language == "c" and (BUILD / "cli/redlock").exists():
+    if language == "c" and has("cli"):
         check(failure_of(lambda: command("run", "-n", NAME, "true"), mistake), mistake)
         table = failure_of(lambda: command("status"), mistake)
         assert (" down " in table) != mistake.reachable

@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-import shutil
 import socket
 import ssl
 import subprocess
@@ -11,17 +10,6 @@ import threading
 import pytest
 
 from connections import PERSISTENT, invalid, refusal, write
-from servers import make_certs
-from test_tls import NO_LIBRARY
-
-needs_tls = pytest.mark.skip_in(c=NO_LIBRARY, python=NO_LIBRARY)
-
-
-@pytest.fixture(scope="session")
-def certs(tmp_path_factory):
-    if not shutil.which("openssl"):
-        pytest.skip("openssl creates the certificates")
-    return make_certs(tmp_path_factory.mktemp("certs"))
 
 
 @pytest.fixture
@@ -88,7 +76,6 @@ def test_only_a_tls_alert_suggests_tls(program):
             client.close()
 
 
-@needs_tls
 @pytest.mark.parametrize("name, pattern", [
     ("expired", "certificate has expired.*renew"),
     ("future", "certificate is not yet valid.*clocks"),
@@ -100,7 +87,6 @@ def test_a_wrong_certificate_has_its_next_step(secure, new_servers, certs, name,
     assert not re.search("(?i)ca_?file", refusal(secure(server.port), pattern).text)
 
 
-@needs_tls
 @pytest.mark.parametrize("extension, pattern", [
     ("subjectAltName=DNS:OOM.cluster.local", "is for OOM.cluster.local, not 127.0.0.1"),
     ("subjectAltName=DNS:127.0.0.1", "needs subjectAltName=IP:127.0.0.1"),
@@ -116,7 +102,6 @@ def test_a_certificate_for_another_host_is_explained(secure, certs, extension, p
         refusal(secure(port, "127.0.0.1", tls_ca_file=own), f"{pattern}.*reissue")
 
 
-@needs_tls
 @pytest.mark.parametrize("version", ["TLSv1.2", "TLSv1.3"])
 def test_a_missing_client_certificate_is_explained(secure, new_servers, certs, version):
     server, = new_servers(
@@ -125,7 +110,6 @@ def test_a_missing_client_certificate_is_explained(secure, new_servers, certs, v
     assert not re.search("(?i)cert_?file", text)
 
 
-@needs_tls
 def test_an_optional_client_certificate_is_not_blamed_for_a_closed_connection(secure, certs):
     context = context_of(certs)
     context.verify_mode = ssl.CERT_OPTIONAL
@@ -133,7 +117,6 @@ def test_an_optional_client_certificate_is_not_blamed_for_a_closed_connection(se
         assert "asks for" not in refusal(secure(port, "127.0.0.1"), "connection lost").text
 
 
-@needs_tls
 @pytest.mark.parametrize("alert, pattern", [
     (40, "cipher in common"), (70, "no common protocol version.*tls-protocols"), (112, "SNI"),
 ])
@@ -142,7 +125,6 @@ def test_an_alert_in_the_handshake_is_explained(secure, alert, pattern):
         refusal(secure(port, "127.0.0.1"), pattern)
 
 
-@needs_tls
 @pytest.mark.parametrize("reply, pattern", [
     (b"", "TLS: .*maxclients"), (b"-ERR unknown command\r\n", "TLS: no TLS on that port"),
 ])
@@ -151,7 +133,6 @@ def test_a_handshake_that_ends_without_an_alert_is_explained(secure, reply, patt
         refusal(secure(port, "127.0.0.1"), pattern)
 
 
-@needs_tls
 def test_a_pending_handshake_is_reported_before_the_connection_times_out(secure, new_servers):
     server, = new_servers(1)
     server.freeze()
@@ -159,7 +140,6 @@ def test_a_pending_handshake_is_reported_before_the_connection_times_out(secure,
     refusal(client, "no answer to the handshake")
 
 
-@needs_tls
 def test_an_encrypted_key_and_a_der_file_are_refused_at_once(secure, new_servers, certs):
     port = new_servers(1)[0].port
     for key in "encrypted.key", "encrypted8.key":

@@ -5,11 +5,10 @@ from collections.abc import Callable
 import pytest
 
 from processes import until
-from program import Client, Failure, fails
+from program import Client, Failure, fails, only_with_work
 from servers import Server, count
 
 ONCE = {"ttl": 60000, "unless_held": True, "keep": True}
-only_with_work = pytest.mark.skip_in(c="C has no function that runs work under a lock")
 
 
 @pytest.mark.parametrize("wait", [{}, {"wait": 0}, {"wait": 20000}], ids=str)
@@ -26,7 +25,9 @@ def expect_no_skip(take: Callable[..., object], wait: int) -> None:
     assert "EHELD" not in caught.value.codes
 
 
-@pytest.mark.parametrize("verb, wait", [("acquire", 0), ("acquire", 1200), ("run", 300)])
+@pytest.mark.parametrize("verb, wait", [
+    ("acquire", 0), ("acquire", 1200), pytest.param("run", 300, marks=only_with_work),
+])
 def test_a_split_vote_is_not_mistaken_for_a_job_that_runs_elsewhere(
     connect: Callable[..., Client], servers: list[Server], verb: str, wait: int
 ) -> None:

@@ -1,17 +1,16 @@
 """Each option of a client has its effect. Passwords and TLS have files of their own."""
 
-import pathlib
 import re
 import time
 
 import pytest
 
 from connections import PERSISTENT, assert_works, listening, refusal
+from languages import HERE
 from processes import until
 from program import fails
+from project import ROOT
 from test_errors import spelled
-
-HERE = pathlib.Path(__file__).resolve().parent
 
 
 @pytest.fixture
@@ -43,7 +42,7 @@ def start_attempt(client, name, **options):
 
 
 def test_each_option_is_used_in_a_scenario(language):
-    table = (HERE / "../../lib/text/options.def").read_text(encoding="utf-8")
+    table = (ROOT / "lib/text/options.def").read_text(encoding="utf-8")
     options = re.findall(r"^OPTION\((\w+?)(?:_ms)?,", table, re.MULTILINE)
     text = "".join((HERE / f"test_{topic}.py").read_text(encoding="utf-8")
                    for topic in ("options", "credentials", "tls"))

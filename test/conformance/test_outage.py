@@ -149,7 +149,7 @@ def test_a_restarted_majority_grants_nothing_while_a_forgotten_lease_lasts(conne
     assert not lock.held
 
 
-@pytest.mark.skip_in(c="the library has no log; on_waiting reports why a lock waits")
+@pytest.mark.not_in(c="the library has no log; on_waiting reports why a lock waits")
 def test_an_outage_is_logged_once_and_other_waits_are_not(program, client, rival, place):
     rival.acquire("held", ttl=60000)
     client.start_acquire("held")

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from processes import until
-from program import fails
+from program import fails, only_with_work
 from servers import count
 
 pytestmark = pytest.mark.parametrize("permits", [None, 1], ids=["lock", "permit"])
@@ -87,6 +87,7 @@ def test_deleted_keys_are_named_as_the_reason(client, servers, permits):
     assert re.search("no longer has this lease; .*: missing. Next: check whether", loss(lock))
 
 
+@only_with_work
 def test_interrupted_work_fails_with_the_reason(client, servers, permits):
     work = client.run("job", ttl=900, permits=permits)
     for server in servers:

@@ -8,23 +8,16 @@ import contextlib
 
 import pytest
 
-import test_tls
 from connections import PERSISTENT, assert_works
 from processes import until
 from relay import Relay
-from servers import count, make_certs
+from servers import count
 from test_exit import exits_quietly
 
 SUPPLIED = {"token": "worker-1"}
 each_token = pytest.mark.parametrize(
     "token, end", [(SUPPLIED, "reset"), ({}, "closed")], ids=["supplied", "generated"])
-each_transport = pytest.mark.parametrize(
-    "cert", ["plain", pytest.param("tls", marks=test_tls.pytestmark)], indirect=True)
-
-
-@pytest.fixture(scope="session")
-def certs(tmp_path_factory):
-    return make_certs(tmp_path_factory.mktemp("certs"))
+each_transport = pytest.mark.parametrize("cert", ["plain", "tls"], indirect=True)
 
 
 @pytest.fixture
@@ -94,7 +87,7 @@ def test_the_token_decides_how_a_client_closes(connect, relays, token, end):
     assert ends(connections) == {end}
 
 
-@pytest.mark.skip_in(nodejs="Node.js cannot set SO_LINGER")
+@pytest.mark.not_in(nodejs="Node.js cannot set SO_LINGER")
 @each_transport
 @each_token
 def test_the_token_decides_how_a_killed_process_closes(program, connect, relays, token, end):
@@ -126,7 +119,7 @@ def test_a_release_at_close_still_arrives(connect, servers):
     until(lambda: count(servers, "job") + count(servers, "other") == 0)
 
 
-@pytest.mark.skip_in(c="exit() releases nothing", go="os.Exit releases nothing")
+@pytest.mark.not_in(c="exit() releases nothing", go="os.Exit releases nothing")
 @each_transport
 def test_a_release_at_exit_still_arrives(program, connect, servers):
     client = connect(servers)

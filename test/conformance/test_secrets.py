@@ -72,7 +72,7 @@ def test_servers_that_are_refused_are_not_quoted(program, servers):
     assert SECRET not in caught.value.shown
 
 
-@pytest.mark.skip_in(c="the compiler checks types", go="the compiler checks types")
+@pytest.mark.not_in(c="the compiler checks types", go="the compiler checks types")
 @pytest.mark.parametrize("name", ["ttl", "drift_ppm", "node_may_change", "mismatch", "trace"])
 def test_a_url_in_place_of_an_option_is_not_quoted(program, urls, name):
     with fails("EINVAL") as caught:
@@ -121,7 +121,7 @@ def test_a_name_forges_no_line_in_an_error_a_trace_or_a_lock(connect):
     assert "\n2030" not in caught.value.shown
 
 
-@pytest.mark.skip_in(c="the C library logs no waits")
+@pytest.mark.not_in(c="the C library logs no waits")
 def test_a_name_forges_no_line_in_the_log(program, new_servers):
     server, = new_servers(1, fresh=True)
     program.open([server.url]).start_acquire(FORGED)

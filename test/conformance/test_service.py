@@ -3,7 +3,7 @@
 import pytest
 
 from processes import until
-from program import fails
+from program import fails, only_with_work
 from servers import count, renewed
 
 
@@ -75,6 +75,7 @@ def test_a_drain_ends_waits_begins_nothing_and_lets_holders_finish(client, serve
     client.drain()  # Nothing is left to wait for.
 
 
+@only_with_work
 def test_a_drain_waits_for_work_and_does_not_interrupt_it(client, rival):
     work = client.run("job")
     drain = client.start("drain")
@@ -115,7 +116,7 @@ def test_closing_a_client_releases_its_locks_and_ends_its_waits(client, servers,
     until(lambda: count(servers, "job") == 0)
 
 
-@pytest.mark.skip_in(c="closing a client frees it")
+@pytest.mark.not_in(c="closing a client frees it")
 def test_a_closed_client_says_so(client, urls, family):
     lock = client.acquire("job")
     client.close()

@@ -68,7 +68,7 @@ def test_a_refused_change_says_why_and_changes_nothing(program, pair):
     lock.extend()
 
 
-@pytest.mark.skip_in(c="an empty list stands for the settings", go="so does an empty slice")
+@pytest.mark.not_in(c="an empty list stands for the settings", go="so does an empty slice")
 def test_a_change_to_no_servers_is_refused(client):
     with fails("EINVAL"):
         client.set_nodes([])

@@ -13,7 +13,7 @@ EXPLANATION = re.compile(r"restarted node, votes in \d+ s.*'redlock admit' if no
 KINDS = [("one", {}), (["several", "several more"], {}), ("permit", {"permits": 2}),
          ("reader", {"shared": True})]
 PATIENT = {"node_timeout": 20000, "connect_timeout": 20000}
-only_with_a_log = pytest.mark.skip_in(
+only_with_a_log = pytest.mark.not_in(
     c="the library has no log; on_waiting reports why a lock waits")
 
 

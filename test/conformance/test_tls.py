@@ -14,7 +14,7 @@ from connections import (
 from groups import Cluster
 from processes import until
 from program import fails
-from servers import count, make_certs, renewed
+from servers import count, renewed
 from test_errors import spelled
 
 FILE_MAX = 16 << 20
@@ -23,16 +23,6 @@ NOT_RELOADED = "the TLS files cannot be reloaded"
 # Without these capabilities, the permissions of files also apply to root.
 UNPRIVILEGED = [] if os.getuid() else [
     "setpriv", "--inh-caps=-all", "--bounding-set=-dac_override,-dac_read_search"]
-NO_LIBRARY = os.environ.get("REDLOCK_HAS_TLS") == "" and "the library was built without TLS"
-pytestmark = [
-    pytest.mark.skip_in(c=NO_LIBRARY, python=NO_LIBRARY),
-    pytest.mark.skipif(not shutil.which("openssl"), reason="openssl creates the certificates"),
-]
-
-
-@pytest.fixture(scope="session")
-def certs(tmp_path_factory):
-    return make_certs(tmp_path_factory.mktemp("certs"))
 
 
 @pytest.fixture

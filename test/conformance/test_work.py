@@ -6,13 +6,14 @@ Interrupted work is a failure, and no error hides another one.
 import pytest
 
 from processes import until
-from program import Client, Failure, fails
+from program import Client, Failure, fails, only_with_work
 from releases import await_release
 from servers import count, renewed
 
 INTERRUPTED = "EATRISK", "EEXPIRED", "ELOST"
-only_with_a_signal = pytest.mark.skip_in(python="Python interrupts no work while the lease lasts")
-only_with_a_context = pytest.mark.skip_in(
+pytestmark = only_with_work
+only_with_a_signal = pytest.mark.not_in(python="Python interrupts no work while the lease lasts")
+only_with_a_context = pytest.mark.not_in(
     python="the work has no deadline", nodejs="the work has no deadline")
 
 
@@ -56,7 +57,7 @@ def test_interrupted_work_fails_though_it_returns_normally(client, servers):
     assert "job" in caught.value.text
 
 
-@pytest.mark.skip_in(python="`with` reports nothing once the block has given up the lock")
+@pytest.mark.not_in(python="`with` reports nothing once the block has given up the lock")
 @pytest.mark.parametrize("how", ["release", "leave"])
 def test_interrupted_work_fails_though_it_gives_up_the_lock_afterwards(client, servers, how):
     with fails(*INTERRUPTED):
@@ -117,7 +118,7 @@ def test_both_errors_are_visible_if_the_release_finds_the_lock_of_failed_work_lo
     assert caught.value.has_work
 
 
-@pytest.mark.skip_in(python="as with threading.Lock, a block must not release its own lock")
+@pytest.mark.not_in(python="as with threading.Lock, a block must not release its own lock")
 def test_work_that_releases_the_lock_itself_succeeds(client, servers):
     client.run("job").finish("release")
     await_release(servers, "job")

@@ -63,13 +63,13 @@ def test_a_wrong_value_for_a_client_is_refused(program, url, assert_named):
         assert_named(invalid(program.open, [url], **{name: value}), name)
 
 
-@pytest.mark.skip_in(python="the restart guard has flags instead of words")
+@pytest.mark.not_in(python="the restart guard has flags instead of words")
 def test_an_unknown_kind_of_guard_is_refused(program, url, assert_named):
     for guard in "yes", "new", "OFF":
         assert_named(invalid(program.open, [url], guard=guard), "guard")
 
 
-@pytest.mark.skip_in(go="a zero value selects the default")
+@pytest.mark.not_in(go="a zero value selects the default")
 def test_zero_is_refused_where_it_has_no_meaning(program, url, assert_named):
     for name, value in each_value({
         **dict.fromkeys(set(DURATIONS) - {"node_timeout"}, [0]),
@@ -82,7 +82,7 @@ def test_zero_is_refused_where_it_has_no_meaning(program, url, assert_named):
         assert_named(invalid(program.open, [url], **{name: value}), name)
 
 
-@pytest.mark.skip_in(c="the members are unsigned, and have 32 bits")
+@pytest.mark.not_in(c="the members are unsigned, and have 32 bits")
 def test_a_number_does_not_wrap_around(program, client, url, assert_named):
     numbers, durations = [-2, 2**32 + 2], [-1000, 2**32 + 5000]
     for name, value in each_value({
@@ -107,13 +107,13 @@ def test_a_wrong_value_for_a_lock_is_refused(client, assert_named):
 
 @pytest.mark.parametrize("name, value", [
     ("fence", True),
-    pytest.param("token", "mine", marks=pytest.mark.skip_in(c=OWN_TOKEN, python=OWN_TOKEN)),
+    pytest.param("token", "mine", marks=pytest.mark.not_in(c=OWN_TOKEN, python=OWN_TOKEN)),
 ])
 def test_a_reader_has_fewer_options_than_a_writer(client, assert_named, name, value):
     assert_named(invalid(client.acquire, "job", shared=True, **{name: value}), "shared", name)
 
 
-@pytest.mark.skip_in(c="the options of a semaphore have no such members")
+@pytest.mark.not_in(c="the options of a semaphore have no such members")
 def test_a_permit_has_fewer_options_than_a_lock(client, assert_named):
     for name, value in {"token": "mine", "shared": True, "unless_held": True}.items():
         assert_named(invalid(client.acquire, "job", permits=2, **{name: value}), "permits", name)
@@ -125,7 +125,7 @@ def test_several_names_have_fewer_options_than_one(client, assert_named, family)
         assert_named(invalid(client.acquire, ["a", "b"], **{name: value}), name)
 
 
-@pytest.mark.skip_in(c=NO_ADOPT, python=NO_ADOPT)
+@pytest.mark.not_in(c=NO_ADOPT, python=NO_ADOPT)
 def test_only_a_plain_lock_with_a_token_is_adopted(client, assert_named):
     for token, options in (None, {}), ("mine", {"permits": 1}), ("mine", {"shared": True}):
         assert_named(invalid(client.adopt, "job", token, **options), "token", *options)

@@ -69,8 +69,16 @@ def new_servers(place, first_port):
 
 
 @pytest.fixture(scope="session")
-def certs(tmp_path_factory):
+def cert_files(tmp_path_factory):
     """A directory with the certificates of test/live/tls/make_certs.sh."""
-    if not project.has("tls") or not shutil.which("openssl"):
-        pytest.skip("this needs a build with TLS, and the openssl command")
+    if not shutil.which("openssl"):
+        pytest.skip("this needs the openssl command")
     return make_certs(tmp_path_factory.mktemp("certs"))
+
+
+@pytest.fixture(scope="session")
+def certs(request):
+    """The cert_files, for a test that needs TLS in the C library."""
+    if not project.has("tls"):
+        pytest.skip("this needs a build with TLS")
+    return request.getfixturevalue("cert_files")
