@@ -2,16 +2,16 @@
 
 import contextlib
 import ctypes
-import os
 import re
 
 import pytest
 
 from command import NO_QUORUM, attempt, hold, redlock, status, warnings
 from free_ports import free_ports
-from languages import DRIVERS, start_driver
+from languages import BUILT, start_driver
 from processes import until
 from program import fails
+from project import LIBRARY
 
 ANNOUNCE = "make the group announce an address that this client can reach"
 REMOVAL = re.compile("FORGET|RESET|remove")
@@ -19,7 +19,7 @@ REMOVAL = re.compile("FORGET|RESET|remove")
 
 def advice(url, cause, rest=""):
     """The next step of a failed acquire, which redlock_next_step() must find too."""
-    next_step = ctypes.CDLL(os.environ["REDLOCK_LIBRARY"]).redlock_next_step
+    next_step = ctypes.CDLL(str(LIBRARY)).redlock_next_step
     next_step.restype = ctypes.c_char_p
     result, error = attempt(url, rest), status(url, rest)["nodes"][0]["error"]
     assert result.code == NO_QUORUM
@@ -117,7 +117,7 @@ def test_a_crashed_master_is_not_blamed_on_the_url(new_sentinels):
     assert "wait for the failover" in step and ANNOUNCE in step
     assert step in redlock("status", group.url()).out
     assert step in redlock("run", group.url(), "--once 2s --ttl 2s job true").err
-    for language in os.environ.get("REDLOCK_LANGUAGES", " ".join(DRIVERS)).split():
+    for language in BUILT:
         program = start_driver(language)
         try:
             with fails("ENOQUORUM") as caught:

@@ -1,14 +1,13 @@
 """Every kind of lock works through a group, for a user with only the documented permissions."""
 
-import pathlib
-import re
-
 import pytest
+
+import manual
 from groups import TAGS, Cluster, SentinelGroup
 from processes import hold, redlock, start, until
 from servers import INCARNATION, Server
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations.md"
+ACL = manual.block("docs/operations.md", containing="ACL SETUSER lock")
 HELD, UNAVAILABLE = 75, 69
 TAGS_OF = {"sentinel": [""], "cluster": TAGS[:1], "three voters": TAGS, "on one shard": TAGS}
 
@@ -16,7 +15,7 @@ TAGS_OF = {"sentinel": [""], "cluster": TAGS[:1], "three voters": TAGS, "on one 
 @pytest.fixture(scope="module", params=TAGS_OF)
 def servers(request):
     kind = request.param
-    rules = re.findall(r"^ACL SETUSER lock (.*)", MANUAL.read_text(), re.MULTILINE)
+    rules = ACL.replace("ACL SETUSER lock", "").split()
     user = f"user lock {' '.join(rules)} +cluster|nodes"
     options = {"configuration": [user], "password": "other"}
     shards = 1 if kind == "on one shard" else 3

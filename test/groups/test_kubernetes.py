@@ -8,13 +8,14 @@ import time
 
 import pytest
 
+import manual
 from groups import REPLICATION, facts, fields, follows, is_master, usable_replicas
-from manual import scripts, start_planned_failover
 from processes import shell, until
 from servers import Sentinel, Server, supports
+from test_planned_failovers import start_planned_failover
 from workers import Commands, assert_kept
 
-EXPORT, CONFIGURE = scripts("Kubernetes")
+EXPORT, CONFIGURE = manual.blocks("docs/sentinel-and-cluster.md", "sh", "Kubernetes")
 URL, SERVICE = re.search(r"=(\S+://(\S+)/main)", EXPORT).groups()
 SENTINELS = [f"sentinel-{number}.{SERVICE}" for number in range(3)]
 FIRST, SECOND = (f"redis-{number}.redis.default.svc.cluster.local" for number in range(2))

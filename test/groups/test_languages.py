@@ -1,21 +1,20 @@
 """The slow scenarios of the conformance suite, in which all languages share one group."""
 
 import contextlib
-import os
 import signal
 import time
 import warnings
 
 import pytest
 
-from languages import DRIVERS, start_driver
+from languages import BUILT, DRIVERS, start_driver
 from servers import renewed
 from workers import Commands
 
-BUILT = os.environ.get("REDLOCK_LANGUAGES", " ".join(DRIVERS)).split()
 # The TTL is the default one. A shorter maximum only shortens the startup delay.
 OPTIONS = {"max_ttl": 10000, "node_timeout": 1000}
 HELD = 75
+pytestmark = pytest.mark.skipif(not BUILT, reason="this needs a build with the bindings")
 
 
 def witnesses(group):

@@ -1,15 +1,17 @@
 """The commands, permissions and keys in the manual work as they are printed."""
 
-import os
 import re
 
 import pytest
-from groups import TAGS
-from manual import PAGE, find, scripts
-from processes import hold, redlock, shell, start, until
 
-USUAL_RULES = find("operations.md", r"^ACL SETUSER lock .*")
-CLUSTER_RULE, SENTINEL_RULE = find(PAGE, r"^ACL SETUSER lock .*")
+import manual
+from groups import TAGS
+from processes import hold, redlock, shell, start, until
+from project import COMMAND
+
+PAGE = "docs/sentinel-and-cluster.md"
+USUAL_RULES = manual.block("docs/operations.md", containing="ACL SETUSER lock").splitlines()
+CLUSTER_RULE, SENTINEL_RULE = manual.blocks(PAGE, containing="ACL SETUSER lock")
 # The same rules in the manual of 0.3.0, which must remain sufficient.
 RELEASED_RULE = """ACL SETUSER lock
     on >PASSWORD resetkeys ~lock:* resetchannels -@all +select +set +get +del +pttl +pexpire
@@ -25,7 +27,7 @@ each_manual = pytest.mark.parametrize("released", [False, True], ids=["current",
 @pytest.fixture
 def configure(place, monkeypatch):
     monkeypatch.setenv("REDLOCK_CONFIG", str(place / "redlock.conf"))
-    monkeypatch.setenv("PATH", os.path.dirname(os.environ["REDLOCK_TOOL"]), prepend=":")
+    monkeypatch.setenv("PATH", str(COMMAND.parent), prepend=":")
     return lambda *lines: (place / "redlock.conf").write_text("\n".join(lines) + "\n")
 
 
@@ -37,7 +39,7 @@ def grant(members, *rules):
 
 @pytest.mark.parametrize("heading", ["Redis Sentinel", "Redis Cluster", "Three voters"])
 def test_the_example_gets_its_lock_on_a_new_group(heading, new_sentinels, new_cluster, configure):
-    (script,) = scripts(heading)
+    (script,) = manual.blocks(PAGE, "sh", heading)
     hosts = new_sentinels().sentinels if "Sentinel" in heading else new_cluster().servers
     configure("max-ttl = 2s", "ttl = 2s")
     script = re.sub(r"(?:sentinel|redis)(\d)", lambda host: hosts[int(host[1]) - 1].address, script)
@@ -81,7 +83,8 @@ def test_the_permissions_for_a_cluster_are_needed_and_enough(
 
 
 def test_each_voter_has_the_keys_and_the_slot_of_the_protocol(new_cluster):
-    rows = find("protocol.md", r"\| `(\{\w+\})` \| (\d+) \| `(\S+)` \| `(\S+)` \|")
+    page = manual.text("docs/protocol.md")
+    rows = re.findall(r"\| `(\{\w+\})` \| (\d+) \| `(\S+)` \| `(\S+)` \|", page)
     assert tuple(row[0] for row in rows) == TAGS
     group = new_cluster()
     hold(f"-w 20s --no-restart-guard --key-format lock:%s --node {group.url(voters=3)} job")

@@ -1,14 +1,23 @@
 """A failover that follows the manual stops no holder, whenever the lock last changed hands."""
 
+import re
+
 import pytest
 
+import manual
 from groups import is_master, usable_replicas
-from manual import start_planned_failover
 from processes import until
 from servers import renewed
 from workers import Commands, assert_kept
 
 TTL_S = 15  # The default leaves a busy machine only a second to spare.
+
+
+def start_planned_failover(master, sentinel):
+    (script,) = manual.blocks("docs/sentinel-and-cluster.md", "sh", "A planned failover")
+    for line in script.split("&&"):
+        host, command = re.fullmatch(r"\s*redis-cli -h (\w+) (?:-p \d+ )?(.*)\s*", line).groups()
+        {"master": master, "sentinel1": sentinel}[host].ask(*command.split())
 
 
 @pytest.mark.parametrize("kind", ["sentinel", "cluster"])

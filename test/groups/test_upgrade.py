@@ -1,11 +1,10 @@
-"""Release 0.3.0, the first with groups, beside the current code. tools/test/with_releases.sh builds
-it, and starts these tests."""
+"""Release 0.3.0, the first with groups, beside the current code."""
 
-import os
 import signal
 
 import pytest
 
+import earlier_releases
 from groups import TAGS, is_master, lag
 from processes import read, until
 from servers import INCARNATION
@@ -20,7 +19,7 @@ def group(request, new_sentinels, new_cluster):
 
 
 def both_versions(group, ttl_s):
-    build = f"{os.environ['REDLOCK_RELEASES']}/0.3.0/build"
+    build = earlier_releases.build("0.3.0")
     library = ["env", f"LD_LIBRARY_PATH={build}/lib"]  # Meson has put the current one there.
     released = Commands(group.url(), ttl_s, wrapper=library, tool=f"{build}/cli/redlock")
     return released, Commands(group.url(), ttl_s)
