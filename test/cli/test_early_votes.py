@@ -52,7 +52,7 @@ def test_each_way_to_wait_explains_a_server_that_has_just_started(new_nodes: New
     os.kill(terminal.pid, signal.SIGTERM)
 
 
-def test_the_advised_max_ttl_fits_the_default_ttl(early: list[Server]) -> None:
+def test_a_max_ttl_of_10_seconds_allows_the_default_ttl(early: list[Server]) -> None:
     assert redlock("run -n --max-ttl 10s job true").code == 0
 
 

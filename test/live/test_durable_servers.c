@@ -1,7 +1,8 @@
 /* test_durable_servers.c - which servers cannot have forgotten a lock, and vote at once.
  *
- * All is as users see it: clients log in, servers are restarted, copied and set anew, and then a
- * client that comes later asks for a lock. What the nodes note of it is their own affair. */
+ * These tests check only what users can observe. Clients log in, the servers are restarted,
+ * replicated or reconfigured, and then a new client asks for a lock. The tests do not inspect the
+ * restart guard's keys. */
 #include "rig.h"
 
 #include <hiredis/hiredis.h>
@@ -11,14 +12,14 @@
 
 #define NODES 3
 
-/* They have been there for long, and have written every lock to disk. */
+/* Starts servers that are past their restart guard, and sync every write to disk. */
 static void rig_durable(void)
 {
 	rig_open(NODES, &(struct server_options){.durable = true});
 	rig.options.guard = REDLOCK_GUARD_ON;
 }
 
-/* A client comes, logs in, and leaves. */
+/* Connects a client to all servers, and closes it again. */
 static void log_in(void)
 {
 	struct redlock_client *client = rig_client();
@@ -60,7 +61,7 @@ RIG_TEST(servers_that_wrote_every_lock_to_disk_vote_at_once_after_a_restart, rig
 	expect_votes(true);
 }
 
-RIG_TEST(servers_that_did_not_do_so_for_a_while_do_not, rig_durable)
+RIG_TEST(servers_that_stopped_syncing_every_write_do_not_vote_at_once_after_a_restart, rig_durable)
 {
 	log_in();
 	rig_do("CONFIG SET appendfsync everysec");
@@ -71,25 +72,25 @@ RIG_TEST(servers_that_did_not_do_so_for_a_while_do_not, rig_durable)
 
 /* ---- Copied ---------------------------------------------------------------------------------- */
 
-/* Servers that have copied those of the rig, and lag behind as soon as these are gone. */
+/* Replicas of the rig's servers. They may lack the last writes when their masters crash. */
 static struct servers copies;
 
-static bool says(struct server *server, const char *section, const char *words)
+static bool info_contains(struct server *server, const char *section, const char *text)
 {
 	redisReply *reply = server_command(server, "INFO %s", section);
-	bool does = strstr(reply->str, words) != NULL;
+	bool found = strstr(reply->str, text) != NULL;
 
 	freeReplyObject(reply);
-	return does;
+	return found;
 }
 
-/* Also to disk: until a copy has written its files anew, a restart would bring back those that it
- * had before. */
+/* Whether a replica has its master's data, on disk too. Until it has rewritten its append-only
+ * file, a restart would bring back its previous data. */
 static bool has_copied(void *copy)
 {
-	return says(copy, "replication", "master_link_status:up") &&
-	       says(copy, "persistence", "aof_rewrite_in_progress:0") &&
-	       says(copy, "persistence", "aof_rewrite_scheduled:0");
+	return info_contains(copy, "replication", "master_link_status:up") &&
+	       info_contains(copy, "persistence", "aof_rewrite_in_progress:0") &&
+	       info_contains(copy, "persistence", "aof_rewrite_scheduled:0");
 }
 
 static void copy_all(void)
@@ -100,11 +101,11 @@ static void copy_all(void)
 		server_do(&copies.at[i], "REPLICAOF 127.0.0.1 %u", rig.servers.at[i].port);
 	}
 	for (size_t i = 0; i < NODES; i++) {
-		loop_until(&rig.loop, has_copied, &copies.at[i], "all is copied");
+		loop_until(&rig.loop, has_copied, &copies.at[i], "the replica is synchronized");
 	}
 }
 
-/* What clients have written by now is there, too. */
+/* Waits until the replicas have everything that clients have written so far. */
 static void catch_up(void)
 {
 	for (size_t i = 0; i < NODES; i++) {
@@ -120,7 +121,7 @@ static void be_promoted(void)
 	}
 }
 
-/* They started with their files, and never saw their masters again. */
+/* The replicas restart from their files, and are promoted without reaching their masters again. */
 static void be_promoted_late(void)
 {
 	restart(&copies);
@@ -130,7 +131,7 @@ static void be_promoted_late(void)
 	be_promoted();
 }
 
-/* With their files, and as masters: nothing in them says that they have been something else. */
+/* The replicas restart from their files as masters, so INFO shows no sign of their former role. */
 static void start_as_masters(void)
 {
 	restart(&copies);
@@ -170,8 +171,8 @@ RIG_TESTS(servers_whose_locks_are_a_copy_do_not_vote_at_once, rig_durable, 0, CO
 
 /* ---- Vouched for ----------------------------------------------------------------------------- */
 
-/* As `redlock admit` asks for it. A server that restarts from an old snapshot is not new, and other
- * clients may have logged in before the administrator comes. */
+/* `redlock admit` uses REDLOCK_GUARD_NEW. A server that restarts from an old snapshot is not new,
+ * whether or not another client logs in before the administrator does. */
 RIG_TESTS(servers_that_come_back_with_an_old_snapshot_are_not_vouched_for, rig_3_alone, 0, 2)
 {
 	struct redlock_lock *lock;

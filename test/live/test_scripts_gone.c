@@ -1,10 +1,11 @@
-/* test_scripts_gone.c - a server may forget its scripts at any moment: what a client named by
- * digest is sent again as text, unless it has been given up meanwhile. */
+/* test_scripts_gone.c - a server may forget its scripts at any moment. The client then sends
+ * the script's text instead of its digest, unless the request has been abandoned meanwhile. */
 #include "rig.h"
 
 #define ELSEWHERE "orders:18"
 
-/* One of this client's for which all nodes run a script; it is known there by its digest. */
+/* Returns a fenced lock, which is acquired with a script. The lock has been used once, so the
+ * client now sends only the script's digest. */
 static struct redlock_lock *scripted_lock(void)
 {
 	struct redlock_lock *lock = rig_fenced_lock(rig.client);
@@ -16,7 +17,7 @@ static struct redlock_lock *scripted_lock(void)
 	return lock;
 }
 
-/* Another client releases something: the servers know that script again, and no other. */
+/* Flushes the scripts. Another client then releases a lock, which reloads the release script. */
 static void forget_all_but_releases(void)
 {
 	struct redlock_client *other = rig_connected_client();
@@ -31,7 +32,7 @@ static void forget_all_but_releases(void)
 	close_sync(&rig.loop, other);
 }
 
-RIG_TEST(a_lock_is_acquired_by_a_server_that_has_forgotten_its_scripts, rig_3)
+RIG_TEST(a_lock_is_acquired_on_a_server_that_has_forgotten_its_scripts, rig_3)
 {
 	struct redlock_lock *lock = scripted_lock();
 
@@ -40,8 +41,8 @@ RIG_TEST(a_lock_is_acquired_by_a_server_that_has_forgotten_its_scripts, rig_3)
 	rig_give_back(lock);
 }
 
-/* Sent a second time, it would come behind its release. */
-RIG_TEST(what_is_given_up_is_not_sent_again_to_a_server_that_forgot_its_scripts, rig_3)
+/* If the acquire were sent again, it would arrive after its release and leave a key behind. */
+RIG_TEST(an_abandoned_acquire_is_not_sent_again_to_a_server_that_forgot_its_scripts, rig_3)
 {
 	struct redlock_lock *lock = scripted_lock();
 	struct outcome outcome = {0};
