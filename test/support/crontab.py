@@ -1,4 +1,4 @@
-"""What cron makes of a crontab (crontab(5), Debian's cron)."""
+"""Parses a crontab as Debian's cron does (see crontab(5))."""
 
 import os
 import pathlib
@@ -29,7 +29,7 @@ def child_of(pid):
 
 
 def end_job(process):
-    """End the tool that a shell, or what started the shell, waits for."""
+    """Terminates the redlock command that runs below @process, and waits for @process to exit."""
     pid = process.pid
     while pathlib.Path(f"/proc/{pid}/comm").read_text("utf-8") != "redlock\n":
         pid = child_of(pid)

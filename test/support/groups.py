@@ -58,7 +58,7 @@ def follows(replica, master):
 
 
 def usable_replicas(sentinel, name="main"):
-    """The run IDs of those that the Sentinel reaches, and knows to be synchronized."""
+    """The run IDs of the replicas that the Sentinel reaches, and knows to be synchronized."""
     replicas = map(fields, sentinel.ask("SENTINEL", "REPLICAS", name))
     return {
         replica["runid"] for replica in replicas
@@ -90,7 +90,7 @@ def backdate_term(master, key, epoch):
 
 
 class Group:
-    """What both kinds have in common. @servers are those that hold data.
+    """The base of SentinelGroup and Cluster. @servers are the members that hold data.
 
     @configuration has further lines for these, and @password is that of their default user. With
     @cert, from make_certs(), all members speak TLS only. A member that is silent for @timeout_ms is
@@ -145,7 +145,7 @@ class Group:
         return next(server for server in self.servers if server.port == int(port))
 
     def replica_of(self, master):
-        """Waits until there is one that is synchronized."""
+        """Waits until the master has a synchronized replica, and returns that replica."""
         return until(lambda: [each for each in alive(self.servers) if follows(each, master)])[0]
 
     def format_url(self, members, path, login, query):
@@ -223,7 +223,7 @@ class SentinelGroup(Group):
         return int(self.view(sentinel)["config-epoch"])
 
     def master(self):
-        """According to the running Sentinel with the latest configuration."""
+        """The master according to the running Sentinel with the latest configuration."""
         return self.named_by(max(alive(self.sentinels), key=self.epoch))
 
     def introduce(self):
@@ -264,7 +264,7 @@ class SentinelGroup(Group):
 
 
 class Cluster(Group):
-    """So many @shards, with @replicas each. In @servers, the first masters precede the replicas."""
+    """@shards masters with @replicas each. In @servers, the initial masters come first."""
 
     kind = "cluster"
 

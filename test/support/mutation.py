@@ -27,7 +27,7 @@ def do(*command, cwd):
 
 
 class Copy:
-    """The sources, with what is not under version control yet, and a build directory."""
+    """A copy of the sources, including untracked files, and a build directory for it."""
 
     def __init__(self, room, options):
         self.tree = room / "tree"

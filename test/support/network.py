@@ -30,7 +30,7 @@ def obstacle():
 
 
 class Namespace:
-    """It exists for as long as a process is in it."""
+    """A network namespace, and the process that keeps it alive."""
 
     def __init__(self, *unshare):
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
@@ -45,7 +45,7 @@ class Namespace:
         subprocess.run([*self.entrance, IP, "-batch", "-"], input=batch, text=True, check=True)
 
     def lose_packets_to(self, lost):
-        """They go to an Ethernet address that nobody has, so the sender gets no error."""
+        """Sends packets for these hosts to an unused Ethernet address, which causes no error."""
         self.ip(*(
             f"neighbour replace {host} lladdr {NOBODY if host in lost else ethernet} dev eth0"
             for host, ethernet in HOSTS.items()

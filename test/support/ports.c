@@ -25,12 +25,13 @@ static bool is_free(unsigned port)
 	return bound;
 }
 
-/* A socket whose name only one process can have, in the same network as the ports: the kernel takes
- * the name back when the process has ended. Returns it, or -1 if another test has the port. */
+/* Claims a port by binding an abstract socket that is named after it, as free_ports.py does. The
+ * name belongs to the same network namespace as the port, and the kernel frees it when the process
+ * exits. Returns the socket, or -1 if another test has the port. */
 static int claim(unsigned port)
 {
 	struct sockaddr_un name = {.sun_family = AF_UNIX};
-	/* Behind a NUL: it is no file. */
+	/* The leading NUL makes the name abstract, so no file is created. */
 	int len =
 		snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "redlock-test-port-%u", port);
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -62,7 +63,7 @@ static bool take_all(unsigned first, unsigned count)
 
 unsigned ports_take(unsigned first, unsigned end, unsigned count)
 {
-	/* Different tests begin at different places, and seldom meet. */
+	/* Each process starts at a different port, so that tests seldom compete. */
 	static unsigned next;
 	unsigned places = end - first - count + 1;
 

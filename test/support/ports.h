@@ -2,9 +2,9 @@
 #ifndef REDLOCK_TEST_PORTS_H
 #define REDLOCK_TEST_PORTS_H
 
-/* The first of @count neighbouring ports of 127.0.0.1 between @first and @end on which nothing
- * listens; 0 if there are none. No other test is given them before this process has ended: a server
- * that is killed finds its port free when it is started again. */
+/* Reserves @count consecutive unused ports of 127.0.0.1 between @first and @end. Returns the first,
+ * or 0 if there are none. No other test gets them until this process exits, so a server that is
+ * killed can be restarted on its port. */
 unsigned ports_take(unsigned first, unsigned end, unsigned count);
 
 #endif

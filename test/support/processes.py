@@ -14,7 +14,7 @@ import time
 import weakref
 
 PATIENCE_S = 30  # Only a hang takes this long.
-# The signals that the tool handles.
+# The signals that the redlock command handles.
 SIGNALS = [getattr(signal, f"SIG{name}") for name in "INT TERM HUP QUIT USR1 USR2".split()]
 started = []  # Programs that the current test has started.
 
@@ -23,13 +23,14 @@ def until(condition):
     """Wait until the condition is true, and return its value."""
     end = time.monotonic() + PATIENCE_S
     while not (result := condition()):
-        assert time.monotonic() < end, "this never came"
+        assert time.monotonic() < end, "the condition did not become true in time"
         time.sleep(0.01)
     return result
 
 
 class Program:
-    """A process whose output goes to files, so it never blocks. @feed: a text, or a file."""
+    """A process whose output goes to files, so it never blocks. @feed is its standard input, as a
+    string or a file."""
 
     def __init__(self, *words, feed=subprocess.DEVNULL):
         self.words = words
@@ -55,7 +56,7 @@ class Program:
 
     out = property(lambda self: self.said("out"))
     err = property(lambda self: self.said("err"))
-    # None while it runs, and -N if signal N has ended it.
+    # None while it runs, and -N if signal N has terminated it.
     code = property(lambda self: self.process.poll())
 
     def wait(self):
@@ -67,12 +68,12 @@ class Program:
         return self.wait()
 
     def runs_on(self):
-        """Also a moment later."""
+        """Whether the process is still running a moment later."""
         time.sleep(0.2)
         return self.code is None
 
     def clear_up(self):
-        """What is printed here is shown if the test has failed."""
+        """Kills the process, and prints its output, which pytest shows if the test has failed."""
         print("$", shlex.join(self.words), "=", self.code)
         print(self.out, self.err, sep="")
         self.process.kill()
@@ -84,12 +85,12 @@ def shell(script, *words):
 
 
 def start(line, *words, **options):
-    """Start the tool with the words of a line, quoted as for a shell, and further ones."""
+    """Start the redlock command. @line is split as by a shell, and @words are appended to it."""
     return Program(os.environ["REDLOCK_TOOL"], *shlex.split(line), *words, **options)
 
 
 def redlock(line, *words, **options):
-    """The same, and wait for its end."""
+    """Like start(), but wait for the command to exit."""
     return start(line, *words, **options).wait()
 
 
@@ -101,8 +102,8 @@ def take(name):
 
 
 def hold(line):
-    """Start a `run` that has its lock until it is ended, and wait until it has. It prints the
-    number of its command's process."""
+    """Start a `redlock run` that holds its lock until it is terminated, and wait until it has the
+    lock. Its output is the process ID of its job."""
     tool = start(f"run {line} sh -c 'echo $$; exec sleep 600'")
     until(lambda: tool.out.endswith("\n"))
     return tool
@@ -119,7 +120,7 @@ class Terminal:
         started.append(self)
 
     def look(self):
-        """Returns false once the program has hung up."""
+        """Read pending output. Returns false once the program has closed the terminal."""
         if select.select([self.file], [], [], 0.01)[0]:
             try:
                 self.screen += os.read(self.file, 1 << 16).decode(errors="replace")
@@ -128,24 +129,24 @@ class Terminal:
         return True
 
     def rest(self):
-        """All that comes until the program ends."""
+        """Wait for the program to close the terminal, and return its remaining output."""
         until(lambda: not self.look())
         return self.screen
 
     def expect(self, *texts):
-        """Wait for one after the other. Returns what came before the last one."""
+        """Wait for each text in turn. Returns the output that preceded the last one."""
         before = ""
         for text in texts:
             until(lambda: text in self.screen or not self.look())
             before, found, self.screen = self.screen.partition(text)
-            assert found, f"not there: {text}"
+            assert found, f"missing from the output: {text}"
         return before
 
     def type(self, keys):
         os.write(self.file, keys.encode())
 
     def enter(self, line, *texts):
-        """Type a line, and expect what follows."""
+        """Type a line, and wait for @texts."""
         self.type(line + "\n")
         self.expect(*texts)
 
@@ -168,7 +169,7 @@ def read(name):
 
 
 def stat(pid):
-    """State and parent of a process; the state of one that is gone is "X"."""
+    """The state and the parent of a process. The state is "X" if the process does not exist."""
     try:
         text = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="utf-8")
     except (FileNotFoundError, ProcessLookupError):
@@ -185,7 +186,7 @@ def parent(pid):
 
 
 def listens(pid):
-    """Has the tool installed its signal handlers? That of USR2 is the last one."""
+    """Whether the redlock command has installed its signal handlers, of which USR2's is last."""
     status = pathlib.Path(f"/proc/{pid}/status").read_text(encoding="utf-8")
     caught = int(re.search(r"SigCgt:\s*(\w+)", status)[1], 16)
     return caught >> (signal.SIGUSR2 - 1) & 1

@@ -44,7 +44,7 @@ class Connection:
         self.muted = True
 
     def hang_up(self):
-        """As a server that closes the connection."""
+        """Close the connection from the server's side."""
         self.client.shutdown(socket.SHUT_WR)
 
     def end(self):

@@ -25,10 +25,10 @@ from processes import until
 NODES = 5
 START_S = 30
 INCARNATION = "redlock:incarnation"
-# A node that is made just now has forgotten nothing, and is told so.
+# An append-only file that lets a new durable server vote at once, since it has lost no locks.
 SEED = f"*3\r\n$3\r\nSET\r\n$19\r\n{INCARNATION}\r\n$8\r\nseed:1:1\r\n"
 DURABLE = ["appendonly yes", "appendfsync always"]
-# What faults need: see test/soak/faults.py.
+# The configuration that the faults of test/soak/faults.py need.
 HURTABLE = ["enable-debug-command yes", "loading-process-events-interval-bytes 1024"]
 # What the tests use, but Redis 6.0 does not have, and the version that introduced it.
 FEATURES = {
@@ -43,7 +43,7 @@ FEATURES = {
     "PEXPIRETIME": (7, 0),
     "min-replicas-to-write in scripts": (7, 0),
 }
-# A pattern and its replacement for servers without the feature. To these, every address is
+# A pattern and its replacement for servers without the feature. On such servers, every address is
 # optional, and all channels and DEBUG are allowed.
 TRANSLATIONS = {
     "optional bind addresses": (r" -::", " ::"),
@@ -65,7 +65,7 @@ end
 
 
 def program():
-    """The server to run; None where there is none."""
+    """The path of the server executable, or None if none is installed."""
     names = os.environ.get("REDLOCK_TEST_SERVER", ""), "redis-server", "valkey-server"
     return next(filter(None, map(shutil.which, names)), None)
 
@@ -89,17 +89,17 @@ def translate(text):
 
 
 def now_us():
-    """The clock of all journals."""
+    """The time on the clock that the soak test's journals use."""
     return time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1000
 
 
 def slept_us():
-    """For how long the machine was suspended: other clocks stood still."""
+    """How long the machine has been suspended, which CLOCK_MONOTONIC does not count."""
     return now_us() - time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000
 
 
 def start(command, **options):
-    """A process that does not outlive the thread that starts it, and does not hear of a Ctrl-C."""
+    """Start a process that is killed when this thread exits, and that does not receive Ctrl-C."""
     command = ["setpriv", "--pdeathsig", "KILL", *map(str, command)]
     return subprocess.Popen(command, start_new_session=True, **options)
 
@@ -116,8 +116,8 @@ class ServerError(Exception):
 
 
 class Connection:
-    """One connection to a server: to its unix socket, which no fault of a network reaches, or to
-    host and port."""
+    """A connection to a server. @where is (host, port), or the path of a Unix socket, which
+    network faults do not affect."""
 
     def __init__(self, where, timeout_s=5):
         self.socket = socket.socket(socket.AF_UNIX if isinstance(where, str) else socket.AF_INET)
@@ -286,7 +286,7 @@ class Sentinel(Server):
 
 @contextlib.contextmanager
 def running(count):
-    """A list of so many new servers, in a temporary directory."""
+    """A list of @count new servers, in a temporary directory."""
     first = free_ports(count)
     with tempfile.TemporaryDirectory(prefix="redlock-servers-") as room:
         servers = [Server(f"{room}/{port}", port=port) for port in range(first, first + count)]
@@ -310,23 +310,23 @@ def holding_writes(servers):
 
 
 def count(servers, key):
-    """How many of the servers have the key? Frozen servers are not asked."""
+    """The number of servers that have the key. Frozen servers are not asked."""
     return sum(server.ask("EXISTS", key) for server in servers if not server.frozen)
 
 
 def renewed(server, key):
-    """Wait until the expiry of a key has been extended. Does it still have the same owner?"""
+    """Wait until the expiry of a key has been extended. Returns whether its owner is the same."""
     owner, end = server.ask("GET", key), server.expiry(key)
     until(lambda: server.expiry(key) > end)
     return owner is not None and server.ask("GET", key) == owner
 
 
 class Servers:
-    """Processes on loopback. Durable ones write each change to disk. With the library of
-    wall_clock.c, each has a clock that can be set."""
+    """Servers on the loopback interface. If they are @durable, they sync each write to disk. If
+    @clock is the library built from wall_clock.c, each has a clock that can be set."""
 
     name = "local, without root (or ip, nft, nsenter, ss)"
-    # Kinds of fault that it has not got, and why.
+    # The kinds of fault that this class cannot inject, and why.
     missing = {
         "drop": "packets are lost by a rule of the kernel's; the proxy holds bytes back instead",
         "reject": "as above; the proxy hangs up instead",
@@ -369,7 +369,7 @@ class Servers:
             server.end()
 
     def room(self, node):
-        """The node's own directory: its control socket, and its clock."""
+        """The node's directory, which has its control socket and its clock file."""
         return f"{self.home}/node{node}"
 
     def address(self, node):
@@ -379,7 +379,7 @@ class Servers:
         return "redis://%s:%d" % self.address(node)
 
     def entrance(self, _node):
-        """What stands before the server's command line."""
+        """The prefix of the server's command line."""
         return []
 
     def launch(self, node):
@@ -402,7 +402,7 @@ class Servers:
             return words.ask(*command)
 
     def wait_up(self, node):
-        """Until it answers, and is not loading."""
+        """Wait until the node answers, and has loaded its data."""
         end = time.monotonic() + START_S
         while time.monotonic() < end:
             with contextlib.suppress(OSError, ServerError):
@@ -412,23 +412,23 @@ class Servers:
         raise RuntimeError(f"node {node} does not answer")
 
     def facts(self, node, section):
-        """What INFO says there."""
+        """The fields of a section of INFO."""
         lines = self.ask(node, "INFO", section).splitlines()
         return dict(line.split(":", 1) for line in lines if ":" in line)
 
     def product(self):
-        """Such as redis 7.0.15."""
+        """The name and version of the server, such as "redis 7.0.15"."""
         facts = self.facts(0, "server")
         name = facts.get("server_name", "redis")
         return f"{name} {facts.get(name + '_version', facts['redis_version'])}"
 
     def make_old(self, key=INCARNATION):
-        """As if they had been up for longer than any lease: their votes are not withheld."""
+        """Let all servers vote at once, as if they had been running for longer than any lease."""
         for server in self.servers:
             server.vote_at_once(key)
 
     def leftovers(self, prefix):
-        """Keys of locks and queues: (node, key, type, ms it has to live)."""
+        """The remaining keys of locks and queues, each as (node, key, type, TTL in ms)."""
         found = []
         for node in self.nodes:
             with self.words(node) as words:
@@ -441,7 +441,7 @@ class Servers:
     # ---- Faults ----------------------------------------------------------------------------------
 
     def clock(self, node, ahead_s):
-        """See wall_clock.c; in place, since it is mapped."""
+        """Set the node's clock. The file is overwritten in place, because wall_clock.c maps it."""
         write_clock(f"{self.room(node)}/clock", ahead_s)
 
     def kill(self, node):
@@ -467,7 +467,7 @@ def write_clock(path, ahead_s):
 
 @contextlib.contextmanager
 def volatile_servers():
-    """They keep nothing on disk, and take part in votes at once."""
+    """Servers that keep nothing on disk, and vote at once."""
     with tempfile.TemporaryDirectory(prefix="redlock-servers-") as room:
         with Servers(room, durable=False) as servers:
             servers.make_old()
@@ -475,7 +475,7 @@ def volatile_servers():
 
 
 class Proxy:
-    """A bad network in front of all nodes: see proxy.c."""
+    """Runs test/soak/proxy.c, which injects network faults in front of all nodes."""
 
     def __init__(self, path, servers):
         targets = ["%s:%d" % servers.address(node) for node in range(NODES)]

@@ -4,7 +4,7 @@ import subprocess
 
 
 def tracked(root):
-    """Files under version control, and those that would be; all sources where there is no git."""
+    """The files that git tracks or does not ignore. Without git, all files of the source tree."""
     command = ["git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     try:
         listed = subprocess.run(command, check=True, capture_output=True).stdout
