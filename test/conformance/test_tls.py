@@ -23,6 +23,7 @@ NOT_RELOADED = "the TLS files cannot be reloaded"
 # Without these capabilities, the permissions of files also apply to root.
 UNPRIVILEGED = [] if os.getuid() else [
     "setpriv", "--inh-caps=-all", "--bounding-set=-dac_override,-dac_read_search"]
+pytestmark = pytest.mark.usefixtures("certs")
 
 
 @pytest.fixture

@@ -1,5 +1,7 @@
 """Every kind of lock works through a group, for a user with only the documented permissions."""
 
+import re
+
 import pytest
 
 import manual
@@ -15,7 +17,7 @@ TAGS_OF = {"sentinel": [""], "cluster": TAGS[:1], "three voters": TAGS, "on one 
 @pytest.fixture(scope="module", params=TAGS_OF)
 def servers(request):
     kind = request.param
-    rules = ACL.replace("ACL SETUSER lock", "").split()
+    rules = re.findall("ACL SETUSER lock (.*)", ACL)
     user = f"user lock {' '.join(rules)} +cluster|nodes"
     options = {"configuration": [user], "password": "other"}
     shards = 1 if kind == "on one shard" else 3

@@ -10,7 +10,8 @@ from processes import hold, redlock, shell, start, until
 from project import COMMAND
 
 PAGE = "docs/sentinel-and-cluster.md"
-USUAL_RULES = manual.block("docs/operations.md", containing="ACL SETUSER lock").splitlines()
+ACL = manual.block("docs/operations.md", containing="ACL SETUSER lock")
+USUAL_RULES = re.findall("ACL SETUSER lock .*", ACL)
 CLUSTER_RULE, SENTINEL_RULE = manual.blocks(PAGE, containing="ACL SETUSER lock")
 # The same rules in the manual of 0.3.0, which must remain sufficient.
 RELEASED_RULE = """ACL SETUSER lock
