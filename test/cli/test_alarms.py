@@ -138,8 +138,8 @@ class Prometheus:
 
 def count_voters():
     """What the page lets cron do."""
-    [script] = re.findall(r"^file=.*?^```", OPERATIONS.read_text(encoding="utf-8"), re.M | re.S)
-    script = script.removesuffix("```").replace("redlock status", "$REDLOCK_TOOL status")
+    [script] = manual.blocks("docs/operations.md", "sh", containing=CRON_FILE)
+    script = script.replace("redlock status", "$REDLOCK_TOOL status")
     script = script.replace("/var/lib/prometheus/node-exporter/", "")
     subprocess.run(["sh", "-c", script], check=True)
 

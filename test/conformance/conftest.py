@@ -18,7 +18,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     config.addinivalue_line(
-        "markers", "not_in(**reasons): the languages to which this scenario does not apply, and why")
+        "markers", "not_in(**reasons): the languages that deselect this scenario, and why")
 
 
 def pytest_generate_tests(metafunc):
