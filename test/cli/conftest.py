@@ -1,11 +1,15 @@
 """Fixtures for the tests of the redlock command, in addition to those of support/fixtures.py."""
 
 import os
+import pathlib
+import tempfile
+import time
 
 import pytest
 
 import earlier_releases
-from project import COMMAND, ROOT
+import sanitizers
+from project import COMMAND, ROOT, has
 from servers import running
 
 os.environ.update(REDLOCK_BUILT=str(COMMAND), REDLOCK_RELEASES=str(earlier_releases.DIRECTORY))
@@ -23,6 +27,23 @@ def built_releases(request):
     """Builds the RELEASES of a test file, if it has any."""
     for version in getattr(request.module, "RELEASES", ()):
         earlier_releases.build(version)
+
+
+@pytest.fixture(scope="session", autouse=has("sanitizers"))
+def sanitizer_logs():
+    with tempfile.TemporaryDirectory(prefix="redlock-sanitizers-") as name:
+        directory = pathlib.Path(name)
+        sanitizers.log_to(directory)
+        yield directory
+        time.sleep(1)  # The guardians of the last test's commands may still be exiting.
+        sanitizers.check(directory)
+
+
+@pytest.fixture(autouse=has("sanitizers"))
+def no_sanitizer_reports(sanitizer_logs):
+    """A process that reports after its own test has finished fails the next test."""
+    yield
+    sanitizers.check(sanitizer_logs)
 
 
 @pytest.fixture(autouse=True)

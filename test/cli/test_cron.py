@@ -11,6 +11,7 @@ import pytest
 
 import crontab
 import manual
+import sanitizers
 from free_ports import free_ports
 from project import COMMAND
 from servers import Server
@@ -55,6 +56,7 @@ class Place:
         text = SERVER.sub(lambda match: self.servers[int(match[1]) - 1].url, text)
         settings, ((command, feed),) = crontab.read(text)
         own = {"HOME": str(self.home), "REDLOCK_CONFIG": str(self.settings)}
+        own.update(sanitizers.environment())
         mail = tempfile.TemporaryFile("w+", encoding="utf-8")
         process = subprocess.Popen(
             [settings["SHELL"], "-c", command], env={**own, **settings}, cwd=self.home,
