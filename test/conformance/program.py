@@ -20,8 +20,6 @@ from processes import PATIENCE_S, until
 DURATIONS = """at_risk connect_timeout deadline max_hold max_ttl node_timeout quorum_wait
     reconnect_max reconnect_min retry_max retry_min timeout ttl wait""".split()
 CALLBACKS = "alarms on_quorum on_waiting trace".split()
-only_with_work = pytest.mark.not_in(c="C has no function that runs work under a lock")
-only_with_a_collector = pytest.mark.not_in(c="C has no garbage collector")
 
 
 @dataclasses.dataclass

@@ -2,8 +2,9 @@
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import Failure, Native, fails, only_with_work
+from program import Failure, Native, fails
 from releases import await_release
 from servers import count, renewed
 

@@ -6,8 +6,9 @@ from collections.abc import Callable
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import Client, Program, fails, only_with_work
+from program import Client, Program, fails
 from servers import Server, count, renewed
 
 MAX_HOLD = {"c": "max_hold_ms", "python": "max_hold", "nodejs": "maxHold", "go": "MaxHold"}

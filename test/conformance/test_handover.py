@@ -6,8 +6,9 @@ import time
 
 import pytest
 
+from marks import only_with_work
 from processes import PATIENCE_S, until
-from program import Failure, fails, only_with_work
+from program import Failure, fails
 from project import COMMAND, has
 from releases import await_release
 from servers import count, renewed

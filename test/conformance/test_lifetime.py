@@ -2,8 +2,9 @@
 
 import pytest
 
+from marks import only_with_a_collector
 from processes import until
-from program import fails, only_with_a_collector
+from program import fails
 from releases import await_release
 from servers import count, renewed
 

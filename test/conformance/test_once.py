@@ -4,8 +4,9 @@ from collections.abc import Callable
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import Client, Failure, fails, only_with_work
+from program import Client, Failure, fails
 from servers import Server, count
 
 ONCE = {"ttl": 60000, "unless_held": True, "keep": True}

@@ -6,8 +6,9 @@ import time
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import fails, only_with_work
+from program import fails
 from servers import count
 
 pytestmark = pytest.mark.parametrize("permits", [None, 1], ids=["lock", "permit"])

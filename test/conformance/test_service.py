@@ -2,8 +2,9 @@
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import fails, only_with_work
+from program import fails
 from servers import count, renewed
 
 

@@ -5,8 +5,9 @@ Interrupted work is a failure, and no error hides another one.
 
 import pytest
 
+from marks import only_with_work
 from processes import until
-from program import Client, Failure, fails, only_with_work
+from program import Client, Failure, fails
 from releases import await_release
 from servers import count, renewed
 
