@@ -20,7 +20,7 @@ from servers import (  # noqa: E402
     NODES, Proxy, ServerError, Servers, make_certs, program, tls_settings, volatile_servers,
 )  # fmt: skip
 
-BUILD = pathlib.Path(os.environ.get("BENCH_BUILD", ROOT / "build"))
+BUILD = pathlib.Path(os.environ.get("REDLOCK_BUILD", ROOT / "build"))
 BENCH = str(BUILD / "bench/redlock-bench")
 PEERS = BUILD / "bench/go/peers"
 ON_DISK = "/var/tmp"  # /tmp is often in memory, where fsync costs nothing.

@@ -70,7 +70,7 @@ func TestTheCauseOfAParentStays(t *testing.T) {
 func TestARiskThatComesBeforeTheContextEndsIt(t *testing.T) {
 	t.Parallel()
 	lock := taken(t, connected(t), "early risk", &Options{TTL: time.Minute, MaxHold: 15 * time.Second, AtRisk: 20 * time.Second})
-	until(t, "the risk", func() bool { return lock.trouble() != nil })
+	until(t, "the risk", func() bool { return lock.cancelCause() != nil })
 	if cause := context.Cause(lock.Context(context.Background())); !errors.Is(cause, ErrAtRisk) || !lock.Held() {
 		t.Error(cause, lock.Held())
 	}

@@ -87,7 +87,7 @@ func TestALeaseDoesNotSeemToLastLongerAfterAPause(t *testing.T) {
 	client := connected(t)
 	lock := taken(t, client, "pause", nil)
 	lock.guard.Lock()
-	client.engine.do(func() { client.engine.look(lock) })
+	client.engine.do(func() { client.engine.refresh(lock) })
 	time.Sleep(200 * time.Millisecond) // It pauses in the middle of that.
 	lock.guard.Unlock()
 	client.engine.ask(func() {

@@ -90,7 +90,7 @@ func TestABlockedLoggerStallsNeitherLocksNorClose(t *testing.T) {
 	client.engine.ask(func() { // More than the queue has room for.
 		for i := 0; i < 2*warningsMax; i++ {
 			warnings.nextOther = 0
-			warnings.hear(errorOf(ErrNoQuorum), 0)
+			warnings.handle(errorOf(ErrNoQuorum), 0)
 		}
 	})
 	only.restart(t)

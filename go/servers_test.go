@@ -99,10 +99,10 @@ func tryServer(lines []string) (*server, error) {
 	return s, nil
 }
 
-// reservePort picks a port below those that the kernel gives to outgoing connections. It binds that
-// port for UDP, as test/support/free_ports.py does, so that no other test takes it while its server is down.
+// reservePort picks a port between those of test/support/free_ports.py and those of outgoing connections.
+// It binds that port for UDP, so that no other test takes it while its server is down.
 func reservePort() (int, net.PacketConn, error) {
-	const first, count = 25000, 6000
+	const first, count = 30100, 2600
 	start := time.Now().Nanosecond() / 1000
 	for i := 0; i < count; i++ {
 		port := first + (start+i)%count

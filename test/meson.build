@@ -3,9 +3,6 @@
 root = meson.project_source_root()
 # check ends a test after four seconds, which a busy machine can take.
 patient = ['CK_DEFAULT_TIMEOUT=120']
-# For scripts that import from support/. Those that people or ./dev also run find it by themselves.
-python_env = {'PYTHONPATH': root / 'test/support'}
-cxx_args = have_cpp ? ['--'] + meson.get_compiler('cpp').cmd_array() : []
 # For test code that mostly waits for servers: optimizing it takes longer than running it. The library
 # under test keeps the options of the build.
 unoptimized = ['c_std=gnu11', 'optimization=0']
@@ -49,7 +46,7 @@ subdir('fuzz')
 if have_bindings
   subdir('conformance')
 endif
-if have_cli and have_server and pytest.found()
+if have_cli and have_server
   subdir('groups')
 endif
 if have_examples

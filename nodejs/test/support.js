@@ -85,11 +85,11 @@ function parse(text, at = 0) {
 }
 
 /**
- * Picks a port below those that the kernel gives to outgoing connections. The port stays bound for
- * UDP, as in test/support/free_ports.py, so that no other test takes it while its server is down.
+ * Picks a port between those of test/support/free_ports.py and those of outgoing connections. It
+ * stays bound for UDP, so that no other test takes it while its server is down.
  */
 const reservePort = () => until(async () => {
-  const port = randomInt(25000, 31000);
+  const port = randomInt(30100, 32700);
   const socket = dgram.createSocket('udp4').unref();
   try {
     await once(socket.bind(port, '127.0.0.1'), 'listening');

@@ -94,7 +94,7 @@ def use(_):
     if not armed.is_set() or inside.is_set():
         return
     inside.set()
-    while not client._opened.begins:  # Until metrics() waits for this thread.
+    while not client._opened.active_calls:  # Until metrics() waits for this thread.
         time.sleep(0.01)
     for call in (lambda: client.lock("a"), client.metrics, client.close):
         try:

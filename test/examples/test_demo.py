@@ -16,8 +16,7 @@ def lines_without_digits(text):
 
 @pytest.mark.skipif(not shutil.which("bash"), reason="needs bash")
 def test_the_demo_ends_with_the_lines_that_the_readme_shows(first_port):
-    port = first_port + 10000  # demo.sh rejects a port that begins with 1.
-    command = [ROOT / "examples/demo.sh", "--quick", "--build", BUILD, "--port", str(port)]
+    command = [ROOT / "examples/demo.sh", "--quick", "--build", BUILD, "--port", str(first_port)]
     demo = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
     print(demo.stdout)
     assert demo.returncode == 0

@@ -130,7 +130,14 @@ wheel_try()
 	ls "$dir"/builder/wheels/*-{manylinux_2_17,musllinux_1_2}_*.whl
 	ip link set lo up
 	build/cli/redlock cluster start --nodes 3 --dir "$dir/nodes" --port 7001
-	read -r TLS_NODE TLS_WRONG_HOST < <(python3 -B test/support/tls_servers.py "$dir/certs")
+	test/live/tls/make_certs.sh "$dir/certs"
+	local name port=7004 TLS_NODE=rediss://localhost:7004 TLS_WRONG_HOST=rediss://localhost:7005
+	for name in server other; do # The second certificate is for redis.example.
+		redis-server --dir "$dir/certs" --save '' \
+			--daemonize yes --pidfile "$name.pid" --port 0 --tls-port $((port++)) \
+			--tls-auth-clients no --tls-ca-cert-file ca.crt \
+			--tls-cert-file "$name.crt" --tls-key-file "$name.key"
+	done
 	for suite in "${wheel_pythons[@]}"; do
 		root=$dir/$suite
 		clean_unpack "$package_dir/$suite.tar" "$root"
